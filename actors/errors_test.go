@@ -19,7 +19,7 @@ var (
 
 	// Errors in userFacing directories need translations, unless only operators and backends see them.
 	userFacing  = regexp.MustCompile(`^(actors|internal/service/(files|signin|translate))\b`)
-	backendOnly = []string{"actors/cluster", "actors/feature/backend", "actors/feature/tenants", "actors/feature/webhooks"}
+	backendOnly = []string{"actors/cluster", "actors/feature/platform/backend", "actors/feature/platform/tenants", "actors/feature/platform/webhooks"}
 )
 
 // A declaredError is a call of entity.DefineError.

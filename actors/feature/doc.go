@@ -5,11 +5,11 @@
 //
 // Create a directory with these files, and add the feature to [All]:
 //
-//	actors/feature/polls/polls.proto   the API: methods, events and tables
-//	actors/feature/polls/polls.go      the handlers and hooks
-//	actors/feature/polls/errors.go     the errors that clients can receive
-//	actors/feature/polls/polls.txt     a test script of calls and replies
-//	actors/feature/polls/polls.seen    the expected visibility of its data
+//	actors/feature/messaging/polls/polls.proto   the API: methods, events and tables
+//	actors/feature/messaging/polls/polls.go      the handlers and hooks
+//	actors/feature/messaging/polls/errors.go     the errors that clients can receive
+//	actors/feature/messaging/polls/polls.txt     a test script of calls and replies
+//	actors/feature/messaging/polls/polls.seen    the expected visibility of its data
 //
 // Work through the steps below in order. Run `make feature ONLY=polls` as you go: each failure
 // explains what is still missing.
@@ -367,9 +367,9 @@
 //	actors/user                         privacy rules, and shared tables of a user
 //	actors/sim                          the oracle's independent model of those rules
 //	actors/mutant                       a deliberate bug that the simulation must find
-//	actors/feature/notices, push        notification reasons and texts
-//	actors/feature/files, reports       access to files outside messages; abuse reports
-//	actors/feature/search, discovery    content that must be searchable
+//	the features notices and push       notification reasons and texts
+//	the features files and reports      access to files outside messages; abuse reports
+//	the features search and discovery   content that must be searchable
 //	internal/service                    any I/O, such as requests to other servers
 //	internal/server, internal/config    starting, reloading, stopping and configuring that service
 //	actors/architecture_test.go         the allowed imports of a new package

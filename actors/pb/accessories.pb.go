@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/accessories/accessories.proto
+// source: actors/feature/location/accessories/accessories.proto
 
 package pb
 
@@ -57,11 +57,11 @@ func (x AccessoryEntry_What) String() string {
 }
 
 func (AccessoryEntry_What) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_accessories_accessories_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_location_accessories_accessories_proto_enumTypes[0].Descriptor()
 }
 
 func (AccessoryEntry_What) Type() protoreflect.EnumType {
-	return &file_actors_feature_accessories_accessories_proto_enumTypes[0]
+	return &file_actors_feature_location_accessories_accessories_proto_enumTypes[0]
 }
 
 func (x AccessoryEntry_What) Number() protoreflect.EnumNumber {
@@ -70,7 +70,7 @@ func (x AccessoryEntry_What) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AccessoryEntry_What.Descriptor instead.
 func (AccessoryEntry_What) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{10, 0}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{10, 0}
 }
 
 type PairAccessoryRequest struct {
@@ -86,7 +86,7 @@ type PairAccessoryRequest struct {
 
 func (x *PairAccessoryRequest) Reset() {
 	*x = PairAccessoryRequest{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[0]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -98,7 +98,7 @@ func (x *PairAccessoryRequest) String() string {
 func (*PairAccessoryRequest) ProtoMessage() {}
 
 func (x *PairAccessoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[0]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -111,7 +111,7 @@ func (x *PairAccessoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PairAccessoryRequest.ProtoReflect.Descriptor instead.
 func (*PairAccessoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *PairAccessoryRequest) GetFingerprint() []byte {
@@ -137,7 +137,7 @@ type PairAccessoryResponse struct {
 
 func (x *PairAccessoryResponse) Reset() {
 	*x = PairAccessoryResponse{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[1]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -149,7 +149,7 @@ func (x *PairAccessoryResponse) String() string {
 func (*PairAccessoryResponse) ProtoMessage() {}
 
 func (x *PairAccessoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[1]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -162,7 +162,7 @@ func (x *PairAccessoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PairAccessoryResponse.ProtoReflect.Descriptor instead.
 func (*PairAccessoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *PairAccessoryResponse) GetId() uint64 {
@@ -183,7 +183,7 @@ type RenameAccessoryRequest struct {
 
 func (x *RenameAccessoryRequest) Reset() {
 	*x = RenameAccessoryRequest{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[2]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -195,7 +195,7 @@ func (x *RenameAccessoryRequest) String() string {
 func (*RenameAccessoryRequest) ProtoMessage() {}
 
 func (x *RenameAccessoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[2]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -208,7 +208,7 @@ func (x *RenameAccessoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameAccessoryRequest.ProtoReflect.Descriptor instead.
 func (*RenameAccessoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RenameAccessoryRequest) GetRequestId() string {
@@ -240,7 +240,7 @@ type RenameAccessoryResponse struct {
 
 func (x *RenameAccessoryResponse) Reset() {
 	*x = RenameAccessoryResponse{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[3]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -252,7 +252,7 @@ func (x *RenameAccessoryResponse) String() string {
 func (*RenameAccessoryResponse) ProtoMessage() {}
 
 func (x *RenameAccessoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[3]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -265,7 +265,7 @@ func (x *RenameAccessoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameAccessoryResponse.ProtoReflect.Descriptor instead.
 func (*RenameAccessoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{3}
 }
 
 type UnpairAccessoryRequest struct {
@@ -278,7 +278,7 @@ type UnpairAccessoryRequest struct {
 
 func (x *UnpairAccessoryRequest) Reset() {
 	*x = UnpairAccessoryRequest{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[4]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -290,7 +290,7 @@ func (x *UnpairAccessoryRequest) String() string {
 func (*UnpairAccessoryRequest) ProtoMessage() {}
 
 func (x *UnpairAccessoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[4]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -303,7 +303,7 @@ func (x *UnpairAccessoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnpairAccessoryRequest.ProtoReflect.Descriptor instead.
 func (*UnpairAccessoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *UnpairAccessoryRequest) GetRequestId() string {
@@ -328,7 +328,7 @@ type UnpairAccessoryResponse struct {
 
 func (x *UnpairAccessoryResponse) Reset() {
 	*x = UnpairAccessoryResponse{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[5]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -340,7 +340,7 @@ func (x *UnpairAccessoryResponse) String() string {
 func (*UnpairAccessoryResponse) ProtoMessage() {}
 
 func (x *UnpairAccessoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[5]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -353,7 +353,7 @@ func (x *UnpairAccessoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnpairAccessoryResponse.ProtoReflect.Descriptor instead.
 func (*UnpairAccessoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{5}
 }
 
 type ListAccessoriesRequest struct {
@@ -364,7 +364,7 @@ type ListAccessoriesRequest struct {
 
 func (x *ListAccessoriesRequest) Reset() {
 	*x = ListAccessoriesRequest{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[6]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -376,7 +376,7 @@ func (x *ListAccessoriesRequest) String() string {
 func (*ListAccessoriesRequest) ProtoMessage() {}
 
 func (x *ListAccessoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[6]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -389,7 +389,7 @@ func (x *ListAccessoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccessoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListAccessoriesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{6}
 }
 
 type ListAccessoriesResponse struct {
@@ -402,7 +402,7 @@ type ListAccessoriesResponse struct {
 
 func (x *ListAccessoriesResponse) Reset() {
 	*x = ListAccessoriesResponse{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[7]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -414,7 +414,7 @@ func (x *ListAccessoriesResponse) String() string {
 func (*ListAccessoriesResponse) ProtoMessage() {}
 
 func (x *ListAccessoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[7]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -427,7 +427,7 @@ func (x *ListAccessoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccessoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListAccessoriesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListAccessoriesResponse) GetAccessories() []*Accessory {
@@ -454,7 +454,7 @@ type AccessoriesChanged struct {
 
 func (x *AccessoriesChanged) Reset() {
 	*x = AccessoriesChanged{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[8]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +466,7 @@ func (x *AccessoriesChanged) String() string {
 func (*AccessoriesChanged) ProtoMessage() {}
 
 func (x *AccessoriesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[8]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +479,7 @@ func (x *AccessoriesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessoriesChanged.ProtoReflect.Descriptor instead.
 func (*AccessoriesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{8}
 }
 
 // An Accessory is Bluetooth hardware that is paired with the user's phone.
@@ -495,7 +495,7 @@ type Accessory struct {
 
 func (x *Accessory) Reset() {
 	*x = Accessory{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[9]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -507,7 +507,7 @@ func (x *Accessory) String() string {
 func (*Accessory) ProtoMessage() {}
 
 func (x *Accessory) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[9]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -520,7 +520,7 @@ func (x *Accessory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accessory.ProtoReflect.Descriptor instead.
 func (*Accessory) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Accessory) GetId() uint64 {
@@ -563,7 +563,7 @@ type AccessoryEntry struct {
 
 func (x *AccessoryEntry) Reset() {
 	*x = AccessoryEntry{}
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[10]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -575,7 +575,7 @@ func (x *AccessoryEntry) String() string {
 func (*AccessoryEntry) ProtoMessage() {}
 
 func (x *AccessoryEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accessories_accessories_proto_msgTypes[10]
+	mi := &file_actors_feature_location_accessories_accessories_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -588,7 +588,7 @@ func (x *AccessoryEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessoryEntry.ProtoReflect.Descriptor instead.
 func (*AccessoryEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_location_accessories_accessories_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AccessoryEntry) GetWhat() AccessoryEntry_What {
@@ -612,11 +612,11 @@ func (x *AccessoryEntry) GetAt() int64 {
 	return 0
 }
 
-var File_actors_feature_accessories_accessories_proto protoreflect.FileDescriptor
+var File_actors_feature_location_accessories_accessories_proto protoreflect.FileDescriptor
 
-const file_actors_feature_accessories_accessories_proto_rawDesc = "" +
+const file_actors_feature_location_accessories_accessories_proto_rawDesc = "" +
 	"\n" +
-	",actors/feature/accessories/accessories.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"R\n" +
+	"5actors/feature/location/accessories/accessories.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"R\n" +
 	"\x14PairAccessoryRequest\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\fR\vfingerprint\x12\x18\n" +
 	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x03R\x04name\"'\n" +
@@ -661,20 +661,20 @@ const file_actors_feature_accessories_accessories_proto_rawDesc = "" +
 	"\x04List\x12\x1f.kith.v1.ListAccessoriesRequest\x1a .kith.v1.ListAccessoriesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_accessories_accessories_proto_rawDescOnce sync.Once
-	file_actors_feature_accessories_accessories_proto_rawDescData []byte
+	file_actors_feature_location_accessories_accessories_proto_rawDescOnce sync.Once
+	file_actors_feature_location_accessories_accessories_proto_rawDescData []byte
 )
 
-func file_actors_feature_accessories_accessories_proto_rawDescGZIP() []byte {
-	file_actors_feature_accessories_accessories_proto_rawDescOnce.Do(func() {
-		file_actors_feature_accessories_accessories_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_accessories_accessories_proto_rawDesc), len(file_actors_feature_accessories_accessories_proto_rawDesc)))
+func file_actors_feature_location_accessories_accessories_proto_rawDescGZIP() []byte {
+	file_actors_feature_location_accessories_accessories_proto_rawDescOnce.Do(func() {
+		file_actors_feature_location_accessories_accessories_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_location_accessories_accessories_proto_rawDesc), len(file_actors_feature_location_accessories_accessories_proto_rawDesc)))
 	})
-	return file_actors_feature_accessories_accessories_proto_rawDescData
+	return file_actors_feature_location_accessories_accessories_proto_rawDescData
 }
 
-var file_actors_feature_accessories_accessories_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_accessories_accessories_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
-var file_actors_feature_accessories_accessories_proto_goTypes = []any{
+var file_actors_feature_location_accessories_accessories_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_location_accessories_accessories_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_actors_feature_location_accessories_accessories_proto_goTypes = []any{
 	(AccessoryEntry_What)(0),        // 0: kith.v1.AccessoryEntry.What
 	(*PairAccessoryRequest)(nil),    // 1: kith.v1.PairAccessoryRequest
 	(*PairAccessoryResponse)(nil),   // 2: kith.v1.PairAccessoryResponse
@@ -688,7 +688,7 @@ var file_actors_feature_accessories_accessories_proto_goTypes = []any{
 	(*Accessory)(nil),               // 10: kith.v1.Accessory
 	(*AccessoryEntry)(nil),          // 11: kith.v1.AccessoryEntry
 }
-var file_actors_feature_accessories_accessories_proto_depIdxs = []int32{
+var file_actors_feature_location_accessories_accessories_proto_depIdxs = []int32{
 	10, // 0: kith.v1.ListAccessoriesResponse.accessories:type_name -> kith.v1.Accessory
 	11, // 1: kith.v1.ListAccessoriesResponse.log:type_name -> kith.v1.AccessoryEntry
 	0,  // 2: kith.v1.AccessoryEntry.what:type_name -> kith.v1.AccessoryEntry.What
@@ -707,9 +707,9 @@ var file_actors_feature_accessories_accessories_proto_depIdxs = []int32{
 	0,  // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_accessories_accessories_proto_init() }
-func file_actors_feature_accessories_accessories_proto_init() {
-	if File_actors_feature_accessories_accessories_proto != nil {
+func init() { file_actors_feature_location_accessories_accessories_proto_init() }
+func file_actors_feature_location_accessories_accessories_proto_init() {
+	if File_actors_feature_location_accessories_accessories_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -717,18 +717,18 @@ func file_actors_feature_accessories_accessories_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_accessories_accessories_proto_rawDesc), len(file_actors_feature_accessories_accessories_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_location_accessories_accessories_proto_rawDesc), len(file_actors_feature_location_accessories_accessories_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_accessories_accessories_proto_goTypes,
-		DependencyIndexes: file_actors_feature_accessories_accessories_proto_depIdxs,
-		EnumInfos:         file_actors_feature_accessories_accessories_proto_enumTypes,
-		MessageInfos:      file_actors_feature_accessories_accessories_proto_msgTypes,
+		GoTypes:           file_actors_feature_location_accessories_accessories_proto_goTypes,
+		DependencyIndexes: file_actors_feature_location_accessories_accessories_proto_depIdxs,
+		EnumInfos:         file_actors_feature_location_accessories_accessories_proto_enumTypes,
+		MessageInfos:      file_actors_feature_location_accessories_accessories_proto_msgTypes,
 	}.Build()
-	File_actors_feature_accessories_accessories_proto = out.File
-	file_actors_feature_accessories_accessories_proto_goTypes = nil
-	file_actors_feature_accessories_accessories_proto_depIdxs = nil
+	File_actors_feature_location_accessories_accessories_proto = out.File
+	file_actors_feature_location_accessories_accessories_proto_goTypes = nil
+	file_actors_feature_location_accessories_accessories_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/accounts/accounts.proto
+// source: actors/feature/identity/accounts/accounts.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type DeleteAccountRequest struct {
 
 func (x *DeleteAccountRequest) Reset() {
 	*x = DeleteAccountRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *DeleteAccountRequest) String() string {
 func (*DeleteAccountRequest) ProtoMessage() {}
 
 func (x *DeleteAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *DeleteAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAccountRequest.ProtoReflect.Descriptor instead.
 func (*DeleteAccountRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *DeleteAccountRequest) GetRequestId() string {
@@ -82,7 +82,7 @@ type DeleteAccountResponse struct {
 
 func (x *DeleteAccountResponse) Reset() {
 	*x = DeleteAccountResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -94,7 +94,7 @@ func (x *DeleteAccountResponse) String() string {
 func (*DeleteAccountResponse) ProtoMessage() {}
 
 func (x *DeleteAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -107,7 +107,7 @@ func (x *DeleteAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAccountResponse.ProtoReflect.Descriptor instead.
 func (*DeleteAccountResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *DeleteAccountResponse) GetErasedAt() int64 {
@@ -125,7 +125,7 @@ type DeletionPolicyRequest struct {
 
 func (x *DeletionPolicyRequest) Reset() {
 	*x = DeletionPolicyRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -137,7 +137,7 @@ func (x *DeletionPolicyRequest) String() string {
 func (*DeletionPolicyRequest) ProtoMessage() {}
 
 func (x *DeletionPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -150,7 +150,7 @@ func (x *DeletionPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletionPolicyRequest.ProtoReflect.Descriptor instead.
 func (*DeletionPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{2}
 }
 
 type DeletionPolicyResponse struct {
@@ -163,7 +163,7 @@ type DeletionPolicyResponse struct {
 
 func (x *DeletionPolicyResponse) Reset() {
 	*x = DeletionPolicyResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +175,7 @@ func (x *DeletionPolicyResponse) String() string {
 func (*DeletionPolicyResponse) ProtoMessage() {}
 
 func (x *DeletionPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +188,7 @@ func (x *DeletionPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletionPolicyResponse.ProtoReflect.Descriptor instead.
 func (*DeletionPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *DeletionPolicyResponse) GetMessages() bool {
@@ -214,7 +214,7 @@ type CancelAccountDeletionRequest struct {
 
 func (x *CancelAccountDeletionRequest) Reset() {
 	*x = CancelAccountDeletionRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -226,7 +226,7 @@ func (x *CancelAccountDeletionRequest) String() string {
 func (*CancelAccountDeletionRequest) ProtoMessage() {}
 
 func (x *CancelAccountDeletionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -239,7 +239,7 @@ func (x *CancelAccountDeletionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelAccountDeletionRequest.ProtoReflect.Descriptor instead.
 func (*CancelAccountDeletionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CancelAccountDeletionRequest) GetRequestId() string {
@@ -257,7 +257,7 @@ type CancelAccountDeletionResponse struct {
 
 func (x *CancelAccountDeletionResponse) Reset() {
 	*x = CancelAccountDeletionResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -269,7 +269,7 @@ func (x *CancelAccountDeletionResponse) String() string {
 func (*CancelAccountDeletionResponse) ProtoMessage() {}
 
 func (x *CancelAccountDeletionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -282,7 +282,7 @@ func (x *CancelAccountDeletionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelAccountDeletionResponse.ProtoReflect.Descriptor instead.
 func (*CancelAccountDeletionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{5}
 }
 
 type GetAccountRequest struct {
@@ -293,7 +293,7 @@ type GetAccountRequest struct {
 
 func (x *GetAccountRequest) Reset() {
 	*x = GetAccountRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -305,7 +305,7 @@ func (x *GetAccountRequest) String() string {
 func (*GetAccountRequest) ProtoMessage() {}
 
 func (x *GetAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -318,7 +318,7 @@ func (x *GetAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccountRequest.ProtoReflect.Descriptor instead.
 func (*GetAccountRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{6}
 }
 
 type GetAccountResponse struct {
@@ -333,7 +333,7 @@ type GetAccountResponse struct {
 
 func (x *GetAccountResponse) Reset() {
 	*x = GetAccountResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -345,7 +345,7 @@ func (x *GetAccountResponse) String() string {
 func (*GetAccountResponse) ProtoMessage() {}
 
 func (x *GetAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -358,7 +358,7 @@ func (x *GetAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccountResponse.ProtoReflect.Descriptor instead.
 func (*GetAccountResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetAccountResponse) GetCreatedAt() int64 {
@@ -392,7 +392,7 @@ type SetIdleDaysRequest struct {
 
 func (x *SetIdleDaysRequest) Reset() {
 	*x = SetIdleDaysRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -404,7 +404,7 @@ func (x *SetIdleDaysRequest) String() string {
 func (*SetIdleDaysRequest) ProtoMessage() {}
 
 func (x *SetIdleDaysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -417,7 +417,7 @@ func (x *SetIdleDaysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetIdleDaysRequest.ProtoReflect.Descriptor instead.
 func (*SetIdleDaysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetIdleDaysRequest) GetRequestId() string {
@@ -442,7 +442,7 @@ type SetIdleDaysResponse struct {
 
 func (x *SetIdleDaysResponse) Reset() {
 	*x = SetIdleDaysResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -454,7 +454,7 @@ func (x *SetIdleDaysResponse) String() string {
 func (*SetIdleDaysResponse) ProtoMessage() {}
 
 func (x *SetIdleDaysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -467,7 +467,7 @@ func (x *SetIdleDaysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetIdleDaysResponse.ProtoReflect.Descriptor instead.
 func (*SetIdleDaysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{9}
 }
 
 type RecordUseRequest struct {
@@ -478,7 +478,7 @@ type RecordUseRequest struct {
 
 func (x *RecordUseRequest) Reset() {
 	*x = RecordUseRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -490,7 +490,7 @@ func (x *RecordUseRequest) String() string {
 func (*RecordUseRequest) ProtoMessage() {}
 
 func (x *RecordUseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -503,7 +503,7 @@ func (x *RecordUseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordUseRequest.ProtoReflect.Descriptor instead.
 func (*RecordUseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{10}
 }
 
 type RecordUseResponse struct {
@@ -514,7 +514,7 @@ type RecordUseResponse struct {
 
 func (x *RecordUseResponse) Reset() {
 	*x = RecordUseResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -526,7 +526,7 @@ func (x *RecordUseResponse) String() string {
 func (*RecordUseResponse) ProtoMessage() {}
 
 func (x *RecordUseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -539,7 +539,7 @@ func (x *RecordUseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordUseResponse.ProtoReflect.Descriptor instead.
 func (*RecordUseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{11}
 }
 
 type ExpireIdleRequest struct {
@@ -550,7 +550,7 @@ type ExpireIdleRequest struct {
 
 func (x *ExpireIdleRequest) Reset() {
 	*x = ExpireIdleRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -562,7 +562,7 @@ func (x *ExpireIdleRequest) String() string {
 func (*ExpireIdleRequest) ProtoMessage() {}
 
 func (x *ExpireIdleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -575,7 +575,7 @@ func (x *ExpireIdleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireIdleRequest.ProtoReflect.Descriptor instead.
 func (*ExpireIdleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{12}
 }
 
 type ExpireIdleResponse struct {
@@ -586,7 +586,7 @@ type ExpireIdleResponse struct {
 
 func (x *ExpireIdleResponse) Reset() {
 	*x = ExpireIdleResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +598,7 @@ func (x *ExpireIdleResponse) String() string {
 func (*ExpireIdleResponse) ProtoMessage() {}
 
 func (x *ExpireIdleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +611,7 @@ func (x *ExpireIdleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireIdleResponse.ProtoReflect.Descriptor instead.
 func (*ExpireIdleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{13}
 }
 
 type EraseAccountRequest struct {
@@ -629,7 +629,7 @@ type EraseAccountRequest struct {
 
 func (x *EraseAccountRequest) Reset() {
 	*x = EraseAccountRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -641,7 +641,7 @@ func (x *EraseAccountRequest) String() string {
 func (*EraseAccountRequest) ProtoMessage() {}
 
 func (x *EraseAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +654,7 @@ func (x *EraseAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseAccountRequest.ProtoReflect.Descriptor instead.
 func (*EraseAccountRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *EraseAccountRequest) GetBefore() int64 {
@@ -687,7 +687,7 @@ type EraseAccountResponse struct {
 
 func (x *EraseAccountResponse) Reset() {
 	*x = EraseAccountResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -699,7 +699,7 @@ func (x *EraseAccountResponse) String() string {
 func (*EraseAccountResponse) ProtoMessage() {}
 
 func (x *EraseAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -712,7 +712,7 @@ func (x *EraseAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseAccountResponse.ProtoReflect.Descriptor instead.
 func (*EraseAccountResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *EraseAccountResponse) GetBegun() bool {
@@ -733,7 +733,7 @@ type EraseAccountPageRequest struct {
 
 func (x *EraseAccountPageRequest) Reset() {
 	*x = EraseAccountPageRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -745,7 +745,7 @@ func (x *EraseAccountPageRequest) String() string {
 func (*EraseAccountPageRequest) ProtoMessage() {}
 
 func (x *EraseAccountPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -758,7 +758,7 @@ func (x *EraseAccountPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseAccountPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseAccountPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *EraseAccountPageRequest) GetUserId() string {
@@ -790,7 +790,7 @@ type EraseAccountPageResponse struct {
 
 func (x *EraseAccountPageResponse) Reset() {
 	*x = EraseAccountPageResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -802,7 +802,7 @@ func (x *EraseAccountPageResponse) String() string {
 func (*EraseAccountPageResponse) ProtoMessage() {}
 
 func (x *EraseAccountPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -815,7 +815,7 @@ func (x *EraseAccountPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseAccountPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseAccountPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{17}
 }
 
 type ErasureStatusRequest struct {
@@ -826,7 +826,7 @@ type ErasureStatusRequest struct {
 
 func (x *ErasureStatusRequest) Reset() {
 	*x = ErasureStatusRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +838,7 @@ func (x *ErasureStatusRequest) String() string {
 func (*ErasureStatusRequest) ProtoMessage() {}
 
 func (x *ErasureStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +851,7 @@ func (x *ErasureStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureStatusRequest.ProtoReflect.Descriptor instead.
 func (*ErasureStatusRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{18}
 }
 
 type ErasureStatusResponse struct {
@@ -865,7 +865,7 @@ type ErasureStatusResponse struct {
 
 func (x *ErasureStatusResponse) Reset() {
 	*x = ErasureStatusResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -877,7 +877,7 @@ func (x *ErasureStatusResponse) String() string {
 func (*ErasureStatusResponse) ProtoMessage() {}
 
 func (x *ErasureStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -890,7 +890,7 @@ func (x *ErasureStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureStatusResponse.ProtoReflect.Descriptor instead.
 func (*ErasureStatusResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ErasureStatusResponse) GetErasedAt() int64 {
@@ -922,7 +922,7 @@ type ReleaseUserIdRequest struct {
 
 func (x *ReleaseUserIdRequest) Reset() {
 	*x = ReleaseUserIdRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +934,7 @@ func (x *ReleaseUserIdRequest) String() string {
 func (*ReleaseUserIdRequest) ProtoMessage() {}
 
 func (x *ReleaseUserIdRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +947,7 @@ func (x *ReleaseUserIdRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseUserIdRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseUserIdRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{20}
 }
 
 type ReleaseUserIdResponse struct {
@@ -958,7 +958,7 @@ type ReleaseUserIdResponse struct {
 
 func (x *ReleaseUserIdResponse) Reset() {
 	*x = ReleaseUserIdResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +970,7 @@ func (x *ReleaseUserIdResponse) String() string {
 func (*ReleaseUserIdResponse) ProtoMessage() {}
 
 func (x *ReleaseUserIdResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +983,7 @@ func (x *ReleaseUserIdResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseUserIdResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseUserIdResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{21}
 }
 
 type RecordErasureRequest struct {
@@ -997,7 +997,7 @@ type RecordErasureRequest struct {
 
 func (x *RecordErasureRequest) Reset() {
 	*x = RecordErasureRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1009,7 @@ func (x *RecordErasureRequest) String() string {
 func (*RecordErasureRequest) ProtoMessage() {}
 
 func (x *RecordErasureRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1022,7 @@ func (x *RecordErasureRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureRequest.ProtoReflect.Descriptor instead.
 func (*RecordErasureRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RecordErasureRequest) GetUser() uint64 {
@@ -1055,7 +1055,7 @@ type RecordErasureResponse struct {
 
 func (x *RecordErasureResponse) Reset() {
 	*x = RecordErasureResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1067,7 +1067,7 @@ func (x *RecordErasureResponse) String() string {
 func (*RecordErasureResponse) ProtoMessage() {}
 
 func (x *RecordErasureResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1080,7 +1080,7 @@ func (x *RecordErasureResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureResponse.ProtoReflect.Descriptor instead.
 func (*RecordErasureResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RecordErasureResponse) GetFollowed() bool {
@@ -1102,7 +1102,7 @@ type ForgetPersonRequest struct {
 
 func (x *ForgetPersonRequest) Reset() {
 	*x = ForgetPersonRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1114,7 +1114,7 @@ func (x *ForgetPersonRequest) String() string {
 func (*ForgetPersonRequest) ProtoMessage() {}
 
 func (x *ForgetPersonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1127,7 +1127,7 @@ func (x *ForgetPersonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetPersonRequest.ProtoReflect.Descriptor instead.
 func (*ForgetPersonRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ForgetPersonRequest) GetUser() uint64 {
@@ -1159,7 +1159,7 @@ type ForgetPersonResponse struct {
 
 func (x *ForgetPersonResponse) Reset() {
 	*x = ForgetPersonResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[25]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1171,7 @@ func (x *ForgetPersonResponse) String() string {
 func (*ForgetPersonResponse) ProtoMessage() {}
 
 func (x *ForgetPersonResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[25]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1184,7 @@ func (x *ForgetPersonResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetPersonResponse.ProtoReflect.Descriptor instead.
 func (*ForgetPersonResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{25}
 }
 
 type ForgetMessagesRequest struct {
@@ -1199,7 +1199,7 @@ type ForgetMessagesRequest struct {
 
 func (x *ForgetMessagesRequest) Reset() {
 	*x = ForgetMessagesRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[26]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1211,7 +1211,7 @@ func (x *ForgetMessagesRequest) String() string {
 func (*ForgetMessagesRequest) ProtoMessage() {}
 
 func (x *ForgetMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[26]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1224,7 @@ func (x *ForgetMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetMessagesRequest.ProtoReflect.Descriptor instead.
 func (*ForgetMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ForgetMessagesRequest) GetMember() uint32 {
@@ -1263,7 +1263,7 @@ type ForgetMessagesResponse struct {
 
 func (x *ForgetMessagesResponse) Reset() {
 	*x = ForgetMessagesResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[27]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1275,7 @@ func (x *ForgetMessagesResponse) String() string {
 func (*ForgetMessagesResponse) ProtoMessage() {}
 
 func (x *ForgetMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[27]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1288,7 @@ func (x *ForgetMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetMessagesResponse.ProtoReflect.Descriptor instead.
 func (*ForgetMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{27}
 }
 
 type ForgetOwnerRequest struct {
@@ -1300,7 +1300,7 @@ type ForgetOwnerRequest struct {
 
 func (x *ForgetOwnerRequest) Reset() {
 	*x = ForgetOwnerRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1312,7 +1312,7 @@ func (x *ForgetOwnerRequest) String() string {
 func (*ForgetOwnerRequest) ProtoMessage() {}
 
 func (x *ForgetOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1325,7 +1325,7 @@ func (x *ForgetOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetOwnerRequest.ProtoReflect.Descriptor instead.
 func (*ForgetOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ForgetOwnerRequest) GetUser() uint64 {
@@ -1343,7 +1343,7 @@ type ForgetOwnerResponse struct {
 
 func (x *ForgetOwnerResponse) Reset() {
 	*x = ForgetOwnerResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1355,7 +1355,7 @@ func (x *ForgetOwnerResponse) String() string {
 func (*ForgetOwnerResponse) ProtoMessage() {}
 
 func (x *ForgetOwnerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1368,7 +1368,7 @@ func (x *ForgetOwnerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetOwnerResponse.ProtoReflect.Descriptor instead.
 func (*ForgetOwnerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{29}
 }
 
 type NotePrivilegeRequest struct {
@@ -1381,7 +1381,7 @@ type NotePrivilegeRequest struct {
 
 func (x *NotePrivilegeRequest) Reset() {
 	*x = NotePrivilegeRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1393,7 +1393,7 @@ func (x *NotePrivilegeRequest) String() string {
 func (*NotePrivilegeRequest) ProtoMessage() {}
 
 func (x *NotePrivilegeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1406,7 +1406,7 @@ func (x *NotePrivilegeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotePrivilegeRequest.ProtoReflect.Descriptor instead.
 func (*NotePrivilegeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NotePrivilegeRequest) GetBy() uint64 {
@@ -1431,7 +1431,7 @@ type NotePrivilegeResponse struct {
 
 func (x *NotePrivilegeResponse) Reset() {
 	*x = NotePrivilegeResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1443,7 +1443,7 @@ func (x *NotePrivilegeResponse) String() string {
 func (*NotePrivilegeResponse) ProtoMessage() {}
 
 func (x *NotePrivilegeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1456,7 +1456,7 @@ func (x *NotePrivilegeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotePrivilegeResponse.ProtoReflect.Descriptor instead.
 func (*NotePrivilegeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{31}
 }
 
 type ForgetRelationRequest struct {
@@ -1468,7 +1468,7 @@ type ForgetRelationRequest struct {
 
 func (x *ForgetRelationRequest) Reset() {
 	*x = ForgetRelationRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1480,7 +1480,7 @@ func (x *ForgetRelationRequest) String() string {
 func (*ForgetRelationRequest) ProtoMessage() {}
 
 func (x *ForgetRelationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1493,7 +1493,7 @@ func (x *ForgetRelationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRelationRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRelationRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ForgetRelationRequest) GetUser() uint64 {
@@ -1511,7 +1511,7 @@ type ForgetRelationResponse struct {
 
 func (x *ForgetRelationResponse) Reset() {
 	*x = ForgetRelationResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[33]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1523,7 +1523,7 @@ func (x *ForgetRelationResponse) String() string {
 func (*ForgetRelationResponse) ProtoMessage() {}
 
 func (x *ForgetRelationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[33]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1536,7 +1536,7 @@ func (x *ForgetRelationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRelationResponse.ProtoReflect.Descriptor instead.
 func (*ForgetRelationResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{33}
 }
 
 // AccountErased is sent when an account is deleted by its owner, by the operator or for inactivity. It is
@@ -1549,7 +1549,7 @@ type AccountErased struct {
 
 func (x *AccountErased) Reset() {
 	*x = AccountErased{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1561,7 +1561,7 @@ func (x *AccountErased) String() string {
 func (*AccountErased) ProtoMessage() {}
 
 func (x *AccountErased) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1574,7 +1574,7 @@ func (x *AccountErased) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountErased.ProtoReflect.Descriptor instead.
 func (*AccountErased) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{34}
 }
 
 // AccountIdle warns a user that their inactive account will be deleted unless they use it. It is sent 30, 7 and 1
@@ -1588,7 +1588,7 @@ type AccountIdle struct {
 
 func (x *AccountIdle) Reset() {
 	*x = AccountIdle{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[35]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1600,7 +1600,7 @@ func (x *AccountIdle) String() string {
 func (*AccountIdle) ProtoMessage() {}
 
 func (x *AccountIdle) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[35]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1613,7 +1613,7 @@ func (x *AccountIdle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountIdle.ProtoReflect.Descriptor instead.
 func (*AccountIdle) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AccountIdle) GetErasedAt() int64 {
@@ -1635,7 +1635,7 @@ type DataLocation struct {
 
 func (x *DataLocation) Reset() {
 	*x = DataLocation{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[36]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1647,7 @@ func (x *DataLocation) String() string {
 func (*DataLocation) ProtoMessage() {}
 
 func (x *DataLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[36]
+	mi := &file_actors_feature_identity_accounts_accounts_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1660,7 @@ func (x *DataLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataLocation.ProtoReflect.Descriptor instead.
 func (*DataLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DataLocation) GetGrantsPrivilege() bool {
@@ -1677,11 +1677,11 @@ func (x *DataLocation) GetHasPrivilege() bool {
 	return false
 }
 
-var File_actors_feature_accounts_accounts_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_accounts_accounts_proto protoreflect.FileDescriptor
 
-const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
+const file_actors_feature_identity_accounts_accounts_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/accounts/accounts.proto\x12\akith.v1\x1a$actors/feature/accounts/export.proto\x1a\x17actors/pb/options.proto\"N\n" +
+	"/actors/feature/identity/accounts/accounts.proto\x12\akith.v1\x1a-actors/feature/identity/accounts/export.proto\x1a\x17actors/pb/options.proto\"N\n" +
 	"\x14DeleteAccountRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
@@ -1790,19 +1790,19 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x0eForgetRelation\x12\x1e.kith.v1.ForgetRelationRequest\x1a\x1f.kith.v1.ForgetRelationResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_accounts_accounts_proto_rawDescOnce sync.Once
-	file_actors_feature_accounts_accounts_proto_rawDescData []byte
+	file_actors_feature_identity_accounts_accounts_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_accounts_accounts_proto_rawDescData []byte
 )
 
-func file_actors_feature_accounts_accounts_proto_rawDescGZIP() []byte {
-	file_actors_feature_accounts_accounts_proto_rawDescOnce.Do(func() {
-		file_actors_feature_accounts_accounts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_accounts_accounts_proto_rawDesc), len(file_actors_feature_accounts_accounts_proto_rawDesc)))
+func file_actors_feature_identity_accounts_accounts_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_accounts_accounts_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_accounts_accounts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_accounts_accounts_proto_rawDesc), len(file_actors_feature_identity_accounts_accounts_proto_rawDesc)))
 	})
-	return file_actors_feature_accounts_accounts_proto_rawDescData
+	return file_actors_feature_identity_accounts_accounts_proto_rawDescData
 }
 
-var file_actors_feature_accounts_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
-var file_actors_feature_accounts_accounts_proto_goTypes = []any{
+var file_actors_feature_identity_accounts_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_actors_feature_identity_accounts_accounts_proto_goTypes = []any{
 	(*DeleteAccountRequest)(nil),          // 0: kith.v1.DeleteAccountRequest
 	(*DeleteAccountResponse)(nil),         // 1: kith.v1.DeleteAccountResponse
 	(*DeletionPolicyRequest)(nil),         // 2: kith.v1.DeletionPolicyRequest
@@ -1849,7 +1849,7 @@ var file_actors_feature_accounts_accounts_proto_goTypes = []any{
 	(*StopExportResponse)(nil),            // 43: kith.v1.StopExportResponse
 	(*DownloadExportResponse)(nil),        // 44: kith.v1.DownloadExportResponse
 }
-var file_actors_feature_accounts_accounts_proto_depIdxs = []int32{
+var file_actors_feature_identity_accounts_accounts_proto_depIdxs = []int32{
 	37, // 0: kith.v1.Accounts.Export:input_type -> kith.v1.ExportRequest
 	38, // 1: kith.v1.Accounts.GetExport:input_type -> kith.v1.GetExportRequest
 	39, // 2: kith.v1.Accounts.StopExport:input_type -> kith.v1.StopExportRequest
@@ -1899,28 +1899,28 @@ var file_actors_feature_accounts_accounts_proto_depIdxs = []int32{
 	0,  // [0:0] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_accounts_accounts_proto_init() }
-func file_actors_feature_accounts_accounts_proto_init() {
-	if File_actors_feature_accounts_accounts_proto != nil {
+func init() { file_actors_feature_identity_accounts_accounts_proto_init() }
+func file_actors_feature_identity_accounts_accounts_proto_init() {
+	if File_actors_feature_identity_accounts_accounts_proto != nil {
 		return
 	}
-	file_actors_feature_accounts_export_proto_init()
+	file_actors_feature_identity_accounts_export_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_accounts_accounts_proto_rawDesc), len(file_actors_feature_accounts_accounts_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_accounts_accounts_proto_rawDesc), len(file_actors_feature_identity_accounts_accounts_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_accounts_accounts_proto_goTypes,
-		DependencyIndexes: file_actors_feature_accounts_accounts_proto_depIdxs,
-		MessageInfos:      file_actors_feature_accounts_accounts_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_accounts_accounts_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_accounts_accounts_proto_depIdxs,
+		MessageInfos:      file_actors_feature_identity_accounts_accounts_proto_msgTypes,
 	}.Build()
-	File_actors_feature_accounts_accounts_proto = out.File
-	file_actors_feature_accounts_accounts_proto_goTypes = nil
-	file_actors_feature_accounts_accounts_proto_depIdxs = nil
+	File_actors_feature_identity_accounts_accounts_proto = out.File
+	file_actors_feature_identity_accounts_accounts_proto_goTypes = nil
+	file_actors_feature_identity_accounts_accounts_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/ages/ages.proto
+// source: actors/feature/identity/ages/ages.proto
 
 package pb
 
@@ -61,11 +61,11 @@ func (x AgeBand) String() string {
 }
 
 func (AgeBand) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_ages_ages_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_identity_ages_ages_proto_enumTypes[0].Descriptor()
 }
 
 func (AgeBand) Type() protoreflect.EnumType {
-	return &file_actors_feature_ages_ages_proto_enumTypes[0]
+	return &file_actors_feature_identity_ages_ages_proto_enumTypes[0]
 }
 
 func (x AgeBand) Number() protoreflect.EnumNumber {
@@ -74,7 +74,7 @@ func (x AgeBand) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AgeBand.Descriptor instead.
 func (AgeBand) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{0}
 }
 
 type DeclareAgeRequest struct {
@@ -90,7 +90,7 @@ type DeclareAgeRequest struct {
 
 func (x *DeclareAgeRequest) Reset() {
 	*x = DeclareAgeRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -102,7 +102,7 @@ func (x *DeclareAgeRequest) String() string {
 func (*DeclareAgeRequest) ProtoMessage() {}
 
 func (x *DeclareAgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -115,7 +115,7 @@ func (x *DeclareAgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareAgeRequest.ProtoReflect.Descriptor instead.
 func (*DeclareAgeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *DeclareAgeRequest) GetRequestId() string {
@@ -151,7 +151,7 @@ type DeclareAgeResponse struct {
 
 func (x *DeclareAgeResponse) Reset() {
 	*x = DeclareAgeResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -163,7 +163,7 @@ func (x *DeclareAgeResponse) String() string {
 func (*DeclareAgeResponse) ProtoMessage() {}
 
 func (x *DeclareAgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -176,7 +176,7 @@ func (x *DeclareAgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareAgeResponse.ProtoReflect.Descriptor instead.
 func (*DeclareAgeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *DeclareAgeResponse) GetBand() AgeBand {
@@ -201,7 +201,7 @@ type GetAgeRequest struct {
 
 func (x *GetAgeRequest) Reset() {
 	*x = GetAgeRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -213,7 +213,7 @@ func (x *GetAgeRequest) String() string {
 func (*GetAgeRequest) ProtoMessage() {}
 
 func (x *GetAgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -226,7 +226,7 @@ func (x *GetAgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAgeRequest.ProtoReflect.Descriptor instead.
 func (*GetAgeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{2}
 }
 
 type GetAgeResponse struct {
@@ -242,7 +242,7 @@ type GetAgeResponse struct {
 
 func (x *GetAgeResponse) Reset() {
 	*x = GetAgeResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -254,7 +254,7 @@ func (x *GetAgeResponse) String() string {
 func (*GetAgeResponse) ProtoMessage() {}
 
 func (x *GetAgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -267,7 +267,7 @@ func (x *GetAgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAgeResponse.ProtoReflect.Descriptor instead.
 func (*GetAgeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetAgeResponse) GetAsked() bool {
@@ -316,7 +316,7 @@ type ReportAgeRequest struct {
 
 func (x *ReportAgeRequest) Reset() {
 	*x = ReportAgeRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -328,7 +328,7 @@ func (x *ReportAgeRequest) String() string {
 func (*ReportAgeRequest) ProtoMessage() {}
 
 func (x *ReportAgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -341,7 +341,7 @@ func (x *ReportAgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportAgeRequest.ProtoReflect.Descriptor instead.
 func (*ReportAgeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReportAgeRequest) GetRequestId() string {
@@ -373,7 +373,7 @@ type ReportAgeResponse struct {
 
 func (x *ReportAgeResponse) Reset() {
 	*x = ReportAgeResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -385,7 +385,7 @@ func (x *ReportAgeResponse) String() string {
 func (*ReportAgeResponse) ProtoMessage() {}
 
 func (x *ReportAgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -398,7 +398,7 @@ func (x *ReportAgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportAgeResponse.ProtoReflect.Descriptor instead.
 func (*ReportAgeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{5}
 }
 
 type ReviewAgeRequest struct {
@@ -410,7 +410,7 @@ type ReviewAgeRequest struct {
 
 func (x *ReviewAgeRequest) Reset() {
 	*x = ReviewAgeRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -422,7 +422,7 @@ func (x *ReviewAgeRequest) String() string {
 func (*ReviewAgeRequest) ProtoMessage() {}
 
 func (x *ReviewAgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -435,7 +435,7 @@ func (x *ReviewAgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAgeRequest.ProtoReflect.Descriptor instead.
 func (*ReviewAgeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReviewAgeRequest) GetCaseId() uint64 {
@@ -455,7 +455,7 @@ type ReviewAgeResponse struct {
 
 func (x *ReviewAgeResponse) Reset() {
 	*x = ReviewAgeResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -467,7 +467,7 @@ func (x *ReviewAgeResponse) String() string {
 func (*ReviewAgeResponse) ProtoMessage() {}
 
 func (x *ReviewAgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -480,7 +480,7 @@ func (x *ReviewAgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAgeResponse.ProtoReflect.Descriptor instead.
 func (*ReviewAgeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReviewAgeResponse) GetBand() AgeBand {
@@ -512,7 +512,7 @@ type CorrectAgeRequest struct {
 
 func (x *CorrectAgeRequest) Reset() {
 	*x = CorrectAgeRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +524,7 @@ func (x *CorrectAgeRequest) String() string {
 func (*CorrectAgeRequest) ProtoMessage() {}
 
 func (x *CorrectAgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +537,7 @@ func (x *CorrectAgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectAgeRequest.ProtoReflect.Descriptor instead.
 func (*CorrectAgeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CorrectAgeRequest) GetRequestId() string {
@@ -584,7 +584,7 @@ type CorrectAgeResponse struct {
 
 func (x *CorrectAgeResponse) Reset() {
 	*x = CorrectAgeResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -596,7 +596,7 @@ func (x *CorrectAgeResponse) String() string {
 func (*CorrectAgeResponse) ProtoMessage() {}
 
 func (x *CorrectAgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -609,7 +609,7 @@ func (x *CorrectAgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectAgeResponse.ProtoReflect.Descriptor instead.
 func (*CorrectAgeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CorrectAgeResponse) GetBand() AgeBand {
@@ -628,7 +628,7 @@ type AgeBandRequest struct {
 
 func (x *AgeBandRequest) Reset() {
 	*x = AgeBandRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +640,7 @@ func (x *AgeBandRequest) String() string {
 func (*AgeBandRequest) ProtoMessage() {}
 
 func (x *AgeBandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +653,7 @@ func (x *AgeBandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeBandRequest.ProtoReflect.Descriptor instead.
 func (*AgeBandRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AgeBandRequest) GetUserId() string {
@@ -672,7 +672,7 @@ type AgeBandResponse struct {
 
 func (x *AgeBandResponse) Reset() {
 	*x = AgeBandResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -684,7 +684,7 @@ func (x *AgeBandResponse) String() string {
 func (*AgeBandResponse) ProtoMessage() {}
 
 func (x *AgeBandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -697,7 +697,7 @@ func (x *AgeBandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeBandResponse.ProtoReflect.Descriptor instead.
 func (*AgeBandResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AgeBandResponse) GetBand() AgeBand {
@@ -715,7 +715,7 @@ type EraseUnderageRequest struct {
 
 func (x *EraseUnderageRequest) Reset() {
 	*x = EraseUnderageRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -727,7 +727,7 @@ func (x *EraseUnderageRequest) String() string {
 func (*EraseUnderageRequest) ProtoMessage() {}
 
 func (x *EraseUnderageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -740,7 +740,7 @@ func (x *EraseUnderageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUnderageRequest.ProtoReflect.Descriptor instead.
 func (*EraseUnderageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{12}
 }
 
 type EraseUnderageResponse struct {
@@ -751,7 +751,7 @@ type EraseUnderageResponse struct {
 
 func (x *EraseUnderageResponse) Reset() {
 	*x = EraseUnderageResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -763,7 +763,7 @@ func (x *EraseUnderageResponse) String() string {
 func (*EraseUnderageResponse) ProtoMessage() {}
 
 func (x *EraseUnderageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -776,7 +776,7 @@ func (x *EraseUnderageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUnderageResponse.ProtoReflect.Descriptor instead.
 func (*EraseUnderageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{13}
 }
 
 type AdvanceAgeBandRequest struct {
@@ -787,7 +787,7 @@ type AdvanceAgeBandRequest struct {
 
 func (x *AdvanceAgeBandRequest) Reset() {
 	*x = AdvanceAgeBandRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -799,7 +799,7 @@ func (x *AdvanceAgeBandRequest) String() string {
 func (*AdvanceAgeBandRequest) ProtoMessage() {}
 
 func (x *AdvanceAgeBandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -812,7 +812,7 @@ func (x *AdvanceAgeBandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceAgeBandRequest.ProtoReflect.Descriptor instead.
 func (*AdvanceAgeBandRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{14}
 }
 
 type AdvanceAgeBandResponse struct {
@@ -823,7 +823,7 @@ type AdvanceAgeBandResponse struct {
 
 func (x *AdvanceAgeBandResponse) Reset() {
 	*x = AdvanceAgeBandResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +835,7 @@ func (x *AdvanceAgeBandResponse) String() string {
 func (*AdvanceAgeBandResponse) ProtoMessage() {}
 
 func (x *AdvanceAgeBandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +848,7 @@ func (x *AdvanceAgeBandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceAgeBandResponse.ProtoReflect.Descriptor instead.
 func (*AdvanceAgeBandResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{15}
 }
 
 type RefuseDeviceRequest struct {
@@ -861,7 +861,7 @@ type RefuseDeviceRequest struct {
 
 func (x *RefuseDeviceRequest) Reset() {
 	*x = RefuseDeviceRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -873,7 +873,7 @@ func (x *RefuseDeviceRequest) String() string {
 func (*RefuseDeviceRequest) ProtoMessage() {}
 
 func (x *RefuseDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -886,7 +886,7 @@ func (x *RefuseDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefuseDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RefuseDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RefuseDeviceRequest) GetName() string {
@@ -911,7 +911,7 @@ type RefuseDeviceResponse struct {
 
 func (x *RefuseDeviceResponse) Reset() {
 	*x = RefuseDeviceResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -923,7 +923,7 @@ func (x *RefuseDeviceResponse) String() string {
 func (*RefuseDeviceResponse) ProtoMessage() {}
 
 func (x *RefuseDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -936,7 +936,7 @@ func (x *RefuseDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefuseDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RefuseDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{17}
 }
 
 type DeviceRefusalRequest struct {
@@ -948,7 +948,7 @@ type DeviceRefusalRequest struct {
 
 func (x *DeviceRefusalRequest) Reset() {
 	*x = DeviceRefusalRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +960,7 @@ func (x *DeviceRefusalRequest) String() string {
 func (*DeviceRefusalRequest) ProtoMessage() {}
 
 func (x *DeviceRefusalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +973,7 @@ func (x *DeviceRefusalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceRefusalRequest.ProtoReflect.Descriptor instead.
 func (*DeviceRefusalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeviceRefusalRequest) GetName() string {
@@ -992,7 +992,7 @@ type DeviceRefusalResponse struct {
 
 func (x *DeviceRefusalResponse) Reset() {
 	*x = DeviceRefusalResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1004,7 +1004,7 @@ func (x *DeviceRefusalResponse) String() string {
 func (*DeviceRefusalResponse) ProtoMessage() {}
 
 func (x *DeviceRefusalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1017,7 +1017,7 @@ func (x *DeviceRefusalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceRefusalResponse.ProtoReflect.Descriptor instead.
 func (*DeviceRefusalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeviceRefusalResponse) GetUntil() int64 {
@@ -1037,7 +1037,7 @@ type RecheckRequest struct {
 
 func (x *RecheckRequest) Reset() {
 	*x = RecheckRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1049,7 @@ func (x *RecheckRequest) String() string {
 func (*RecheckRequest) ProtoMessage() {}
 
 func (x *RecheckRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1062,7 @@ func (x *RecheckRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecheckRequest.ProtoReflect.Descriptor instead.
 func (*RecheckRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecheckRequest) GetPeople() []string {
@@ -1087,7 +1087,7 @@ type RecheckResponse struct {
 
 func (x *RecheckResponse) Reset() {
 	*x = RecheckResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1099,7 @@ func (x *RecheckResponse) String() string {
 func (*RecheckResponse) ProtoMessage() {}
 
 func (x *RecheckResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1112,7 @@ func (x *RecheckResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecheckResponse.ProtoReflect.Descriptor instead.
 func (*RecheckResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{21}
 }
 
 // AgeChanged is sent to a user's devices when their age band is declared, is corrected, or changes as they
@@ -1127,7 +1127,7 @@ type AgeChanged struct {
 
 func (x *AgeChanged) Reset() {
 	*x = AgeChanged{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1139,7 +1139,7 @@ func (x *AgeChanged) String() string {
 func (*AgeChanged) ProtoMessage() {}
 
 func (x *AgeChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1152,7 +1152,7 @@ func (x *AgeChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeChanged.ProtoReflect.Descriptor instead.
 func (*AgeChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AgeChanged) GetBand() AgeBand {
@@ -1187,7 +1187,7 @@ type Age struct {
 
 func (x *Age) Reset() {
 	*x = Age{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1199,7 @@ func (x *Age) String() string {
 func (*Age) ProtoMessage() {}
 
 func (x *Age) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1212,7 @@ func (x *Age) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Age.ProtoReflect.Descriptor instead.
 func (*Age) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Age) GetBand() AgeBand {
@@ -1260,7 +1260,7 @@ type AgeRefusal struct {
 
 func (x *AgeRefusal) Reset() {
 	*x = AgeRefusal{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1272,7 @@ func (x *AgeRefusal) String() string {
 func (*AgeRefusal) ProtoMessage() {}
 
 func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_ages_ages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1285,7 @@ func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeRefusal.ProtoReflect.Descriptor instead.
 func (*AgeRefusal) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_identity_ages_ages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AgeRefusal) GetUntil() int64 {
@@ -1295,11 +1295,11 @@ func (x *AgeRefusal) GetUntil() int64 {
 	return 0
 }
 
-var File_actors_feature_ages_ages_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_ages_ages_proto protoreflect.FileDescriptor
 
-const file_actors_feature_ages_ages_proto_rawDesc = "" +
+const file_actors_feature_identity_ages_ages_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/ages/ages.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"w\n" +
+	"'actors/feature/identity/ages/ages.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"w\n" +
 	"\x11DeclareAgeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12#\n" +
@@ -1394,20 +1394,20 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\rDeviceRefusal\x12\x1d.kith.v1.DeviceRefusalRequest\x1a\x1e.kith.v1.DeviceRefusalResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_ages_ages_proto_rawDescOnce sync.Once
-	file_actors_feature_ages_ages_proto_rawDescData []byte
+	file_actors_feature_identity_ages_ages_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_ages_ages_proto_rawDescData []byte
 )
 
-func file_actors_feature_ages_ages_proto_rawDescGZIP() []byte {
-	file_actors_feature_ages_ages_proto_rawDescOnce.Do(func() {
-		file_actors_feature_ages_ages_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_ages_ages_proto_rawDesc), len(file_actors_feature_ages_ages_proto_rawDesc)))
+func file_actors_feature_identity_ages_ages_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_ages_ages_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_ages_ages_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_ages_ages_proto_rawDesc), len(file_actors_feature_identity_ages_ages_proto_rawDesc)))
 	})
-	return file_actors_feature_ages_ages_proto_rawDescData
+	return file_actors_feature_identity_ages_ages_proto_rawDescData
 }
 
-var file_actors_feature_ages_ages_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
-var file_actors_feature_ages_ages_proto_goTypes = []any{
+var file_actors_feature_identity_ages_ages_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_identity_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_actors_feature_identity_ages_ages_proto_goTypes = []any{
 	(AgeBand)(0),                   // 0: kith.v1.AgeBand
 	(*DeclareAgeRequest)(nil),      // 1: kith.v1.DeclareAgeRequest
 	(*DeclareAgeResponse)(nil),     // 2: kith.v1.DeclareAgeResponse
@@ -1435,7 +1435,7 @@ var file_actors_feature_ages_ages_proto_goTypes = []any{
 	(*Age)(nil),                    // 24: kith.v1.Age
 	(*AgeRefusal)(nil),             // 25: kith.v1.AgeRefusal
 }
-var file_actors_feature_ages_ages_proto_depIdxs = []int32{
+var file_actors_feature_identity_ages_ages_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DeclareAgeResponse.band:type_name -> kith.v1.AgeBand
 	0,  // 1: kith.v1.GetAgeResponse.band:type_name -> kith.v1.AgeBand
 	0,  // 2: kith.v1.ReviewAgeResponse.band:type_name -> kith.v1.AgeBand
@@ -1472,9 +1472,9 @@ var file_actors_feature_ages_ages_proto_depIdxs = []int32{
 	0,  // [0:7] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_ages_ages_proto_init() }
-func file_actors_feature_ages_ages_proto_init() {
-	if File_actors_feature_ages_ages_proto != nil {
+func init() { file_actors_feature_identity_ages_ages_proto_init() }
+func file_actors_feature_identity_ages_ages_proto_init() {
+	if File_actors_feature_identity_ages_ages_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1482,18 +1482,18 @@ func file_actors_feature_ages_ages_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_ages_ages_proto_rawDesc), len(file_actors_feature_ages_ages_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_ages_ages_proto_rawDesc), len(file_actors_feature_identity_ages_ages_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_ages_ages_proto_goTypes,
-		DependencyIndexes: file_actors_feature_ages_ages_proto_depIdxs,
-		EnumInfos:         file_actors_feature_ages_ages_proto_enumTypes,
-		MessageInfos:      file_actors_feature_ages_ages_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_ages_ages_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_ages_ages_proto_depIdxs,
+		EnumInfos:         file_actors_feature_identity_ages_ages_proto_enumTypes,
+		MessageInfos:      file_actors_feature_identity_ages_ages_proto_msgTypes,
 	}.Build()
-	File_actors_feature_ages_ages_proto = out.File
-	file_actors_feature_ages_ages_proto_goTypes = nil
-	file_actors_feature_ages_ages_proto_depIdxs = nil
+	File_actors_feature_identity_ages_ages_proto = out.File
+	file_actors_feature_identity_ages_ages_proto_goTypes = nil
+	file_actors_feature_identity_ages_ages_proto_depIdxs = nil
 }

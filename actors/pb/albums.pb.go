@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/albums/albums.proto
+// source: actors/feature/community/albums/albums.proto
 
 package pb
 
@@ -46,7 +46,7 @@ type AlbumView struct {
 
 func (x *AlbumView) Reset() {
 	*x = AlbumView{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[0]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -58,7 +58,7 @@ func (x *AlbumView) String() string {
 func (*AlbumView) ProtoMessage() {}
 
 func (x *AlbumView) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[0]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -71,7 +71,7 @@ func (x *AlbumView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumView.ProtoReflect.Descriptor instead.
 func (*AlbumView) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *AlbumView) GetSeq() uint64 {
@@ -167,7 +167,7 @@ type AlbumItemView struct {
 
 func (x *AlbumItemView) Reset() {
 	*x = AlbumItemView{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[1]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -179,7 +179,7 @@ func (x *AlbumItemView) String() string {
 func (*AlbumItemView) ProtoMessage() {}
 
 func (x *AlbumItemView) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[1]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -192,7 +192,7 @@ func (x *AlbumItemView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumItemView.ProtoReflect.Descriptor instead.
 func (*AlbumItemView) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *AlbumItemView) GetId() uint64 {
@@ -258,7 +258,7 @@ type CreateAlbumRequest struct {
 
 func (x *CreateAlbumRequest) Reset() {
 	*x = CreateAlbumRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[2]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -270,7 +270,7 @@ func (x *CreateAlbumRequest) String() string {
 func (*CreateAlbumRequest) ProtoMessage() {}
 
 func (x *CreateAlbumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[2]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -283,7 +283,7 @@ func (x *CreateAlbumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAlbumRequest.ProtoReflect.Descriptor instead.
 func (*CreateAlbumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateAlbumRequest) GetConversationId() uint64 {
@@ -338,7 +338,7 @@ type CreateAlbumResponse struct {
 
 func (x *CreateAlbumResponse) Reset() {
 	*x = CreateAlbumResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[3]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -350,7 +350,7 @@ func (x *CreateAlbumResponse) String() string {
 func (*CreateAlbumResponse) ProtoMessage() {}
 
 func (x *CreateAlbumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[3]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -363,7 +363,7 @@ func (x *CreateAlbumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAlbumResponse.ProtoReflect.Descriptor instead.
 func (*CreateAlbumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateAlbumResponse) GetSeq() uint64 {
@@ -395,7 +395,7 @@ type ChangeAlbumRequest struct {
 
 func (x *ChangeAlbumRequest) Reset() {
 	*x = ChangeAlbumRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[4]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -407,7 +407,7 @@ func (x *ChangeAlbumRequest) String() string {
 func (*ChangeAlbumRequest) ProtoMessage() {}
 
 func (x *ChangeAlbumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[4]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -420,7 +420,7 @@ func (x *ChangeAlbumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlbumRequest.ProtoReflect.Descriptor instead.
 func (*ChangeAlbumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ChangeAlbumRequest) GetConversationId() uint64 {
@@ -473,7 +473,7 @@ type ChangeAlbumResponse struct {
 
 func (x *ChangeAlbumResponse) Reset() {
 	*x = ChangeAlbumResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[5]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -485,7 +485,7 @@ func (x *ChangeAlbumResponse) String() string {
 func (*ChangeAlbumResponse) ProtoMessage() {}
 
 func (x *ChangeAlbumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[5]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -498,7 +498,7 @@ func (x *ChangeAlbumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlbumResponse.ProtoReflect.Descriptor instead.
 func (*ChangeAlbumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{5}
 }
 
 type ListAlbumsRequest struct {
@@ -513,7 +513,7 @@ type ListAlbumsRequest struct {
 
 func (x *ListAlbumsRequest) Reset() {
 	*x = ListAlbumsRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[6]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +525,7 @@ func (x *ListAlbumsRequest) String() string {
 func (*ListAlbumsRequest) ProtoMessage() {}
 
 func (x *ListAlbumsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[6]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +538,7 @@ func (x *ListAlbumsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAlbumsRequest.ProtoReflect.Descriptor instead.
 func (*ListAlbumsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListAlbumsRequest) GetConversationId() uint64 {
@@ -581,7 +581,7 @@ type ListAlbumsResponse struct {
 
 func (x *ListAlbumsResponse) Reset() {
 	*x = ListAlbumsResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[7]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -593,7 +593,7 @@ func (x *ListAlbumsResponse) String() string {
 func (*ListAlbumsResponse) ProtoMessage() {}
 
 func (x *ListAlbumsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[7]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -606,7 +606,7 @@ func (x *ListAlbumsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAlbumsResponse.ProtoReflect.Descriptor instead.
 func (*ListAlbumsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListAlbumsResponse) GetAlbums() []*AlbumView {
@@ -633,7 +633,7 @@ type GetAlbumRequest struct {
 
 func (x *GetAlbumRequest) Reset() {
 	*x = GetAlbumRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[8]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +645,7 @@ func (x *GetAlbumRequest) String() string {
 func (*GetAlbumRequest) ProtoMessage() {}
 
 func (x *GetAlbumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[8]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +658,7 @@ func (x *GetAlbumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAlbumRequest.ProtoReflect.Descriptor instead.
 func (*GetAlbumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetAlbumRequest) GetConversationId() uint64 {
@@ -684,7 +684,7 @@ type GetAlbumResponse struct {
 
 func (x *GetAlbumResponse) Reset() {
 	*x = GetAlbumResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[9]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -696,7 +696,7 @@ func (x *GetAlbumResponse) String() string {
 func (*GetAlbumResponse) ProtoMessage() {}
 
 func (x *GetAlbumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[9]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -709,7 +709,7 @@ func (x *GetAlbumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAlbumResponse.ProtoReflect.Descriptor instead.
 func (*GetAlbumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetAlbumResponse) GetAlbum() *AlbumView {
@@ -732,7 +732,7 @@ type AlbumItemsRequest struct {
 
 func (x *AlbumItemsRequest) Reset() {
 	*x = AlbumItemsRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[10]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -744,7 +744,7 @@ func (x *AlbumItemsRequest) String() string {
 func (*AlbumItemsRequest) ProtoMessage() {}
 
 func (x *AlbumItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[10]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -757,7 +757,7 @@ func (x *AlbumItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumItemsRequest.ProtoReflect.Descriptor instead.
 func (*AlbumItemsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AlbumItemsRequest) GetConversationId() uint64 {
@@ -807,7 +807,7 @@ type AlbumItemsResponse struct {
 
 func (x *AlbumItemsResponse) Reset() {
 	*x = AlbumItemsResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[11]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -819,7 +819,7 @@ func (x *AlbumItemsResponse) String() string {
 func (*AlbumItemsResponse) ProtoMessage() {}
 
 func (x *AlbumItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[11]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -832,7 +832,7 @@ func (x *AlbumItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumItemsResponse.ProtoReflect.Descriptor instead.
 func (*AlbumItemsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AlbumItemsResponse) GetItems() []*AlbumItemView {
@@ -861,7 +861,7 @@ type AddToAlbumRequest struct {
 
 func (x *AddToAlbumRequest) Reset() {
 	*x = AddToAlbumRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[12]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -873,7 +873,7 @@ func (x *AddToAlbumRequest) String() string {
 func (*AddToAlbumRequest) ProtoMessage() {}
 
 func (x *AddToAlbumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[12]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -886,7 +886,7 @@ func (x *AddToAlbumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddToAlbumRequest.ProtoReflect.Descriptor instead.
 func (*AddToAlbumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AddToAlbumRequest) GetConversationId() uint64 {
@@ -926,7 +926,7 @@ type AddToAlbumResponse struct {
 
 func (x *AddToAlbumResponse) Reset() {
 	*x = AddToAlbumResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[13]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +938,7 @@ func (x *AddToAlbumResponse) String() string {
 func (*AddToAlbumResponse) ProtoMessage() {}
 
 func (x *AddToAlbumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[13]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +951,7 @@ func (x *AddToAlbumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddToAlbumResponse.ProtoReflect.Descriptor instead.
 func (*AddToAlbumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AddToAlbumResponse) GetItemIds() []uint64 {
@@ -974,7 +974,7 @@ type CaptionAlbumItemRequest struct {
 
 func (x *CaptionAlbumItemRequest) Reset() {
 	*x = CaptionAlbumItemRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[14]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -986,7 +986,7 @@ func (x *CaptionAlbumItemRequest) String() string {
 func (*CaptionAlbumItemRequest) ProtoMessage() {}
 
 func (x *CaptionAlbumItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[14]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -999,7 +999,7 @@ func (x *CaptionAlbumItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptionAlbumItemRequest.ProtoReflect.Descriptor instead.
 func (*CaptionAlbumItemRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CaptionAlbumItemRequest) GetConversationId() uint64 {
@@ -1045,7 +1045,7 @@ type CaptionAlbumItemResponse struct {
 
 func (x *CaptionAlbumItemResponse) Reset() {
 	*x = CaptionAlbumItemResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[15]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1057,7 +1057,7 @@ func (x *CaptionAlbumItemResponse) String() string {
 func (*CaptionAlbumItemResponse) ProtoMessage() {}
 
 func (x *CaptionAlbumItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[15]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1070,7 +1070,7 @@ func (x *CaptionAlbumItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptionAlbumItemResponse.ProtoReflect.Descriptor instead.
 func (*CaptionAlbumItemResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{15}
 }
 
 type RemoveAlbumItemRequest struct {
@@ -1085,7 +1085,7 @@ type RemoveAlbumItemRequest struct {
 
 func (x *RemoveAlbumItemRequest) Reset() {
 	*x = RemoveAlbumItemRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[16]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1097,7 +1097,7 @@ func (x *RemoveAlbumItemRequest) String() string {
 func (*RemoveAlbumItemRequest) ProtoMessage() {}
 
 func (x *RemoveAlbumItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[16]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1110,7 @@ func (x *RemoveAlbumItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAlbumItemRequest.ProtoReflect.Descriptor instead.
 func (*RemoveAlbumItemRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoveAlbumItemRequest) GetConversationId() uint64 {
@@ -1149,7 +1149,7 @@ type RemoveAlbumItemResponse struct {
 
 func (x *RemoveAlbumItemResponse) Reset() {
 	*x = RemoveAlbumItemResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[17]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1161,7 @@ func (x *RemoveAlbumItemResponse) String() string {
 func (*RemoveAlbumItemResponse) ProtoMessage() {}
 
 func (x *RemoveAlbumItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[17]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1174,7 @@ func (x *RemoveAlbumItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAlbumItemResponse.ProtoReflect.Descriptor instead.
 func (*RemoveAlbumItemResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{17}
 }
 
 type SetAlbumItemHiddenRequest struct {
@@ -1189,7 +1189,7 @@ type SetAlbumItemHiddenRequest struct {
 
 func (x *SetAlbumItemHiddenRequest) Reset() {
 	*x = SetAlbumItemHiddenRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[18]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1201,7 +1201,7 @@ func (x *SetAlbumItemHiddenRequest) String() string {
 func (*SetAlbumItemHiddenRequest) ProtoMessage() {}
 
 func (x *SetAlbumItemHiddenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[18]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1214,7 +1214,7 @@ func (x *SetAlbumItemHiddenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAlbumItemHiddenRequest.ProtoReflect.Descriptor instead.
 func (*SetAlbumItemHiddenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetAlbumItemHiddenRequest) GetSeq() uint64 {
@@ -1253,7 +1253,7 @@ type SetAlbumItemHiddenResponse struct {
 
 func (x *SetAlbumItemHiddenResponse) Reset() {
 	*x = SetAlbumItemHiddenResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[19]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1265,7 +1265,7 @@ func (x *SetAlbumItemHiddenResponse) String() string {
 func (*SetAlbumItemHiddenResponse) ProtoMessage() {}
 
 func (x *SetAlbumItemHiddenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[19]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1278,7 +1278,7 @@ func (x *SetAlbumItemHiddenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAlbumItemHiddenResponse.ProtoReflect.Descriptor instead.
 func (*SetAlbumItemHiddenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{19}
 }
 
 type SweepAlbumsRequest struct {
@@ -1292,7 +1292,7 @@ type SweepAlbumsRequest struct {
 
 func (x *SweepAlbumsRequest) Reset() {
 	*x = SweepAlbumsRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[20]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1304,7 @@ func (x *SweepAlbumsRequest) String() string {
 func (*SweepAlbumsRequest) ProtoMessage() {}
 
 func (x *SweepAlbumsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[20]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1317,7 @@ func (x *SweepAlbumsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepAlbumsRequest.ProtoReflect.Descriptor instead.
 func (*SweepAlbumsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SweepAlbumsRequest) GetMember() uint32 {
@@ -1349,7 +1349,7 @@ type SweepAlbumsResponse struct {
 
 func (x *SweepAlbumsResponse) Reset() {
 	*x = SweepAlbumsResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[21]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1361,7 +1361,7 @@ func (x *SweepAlbumsResponse) String() string {
 func (*SweepAlbumsResponse) ProtoMessage() {}
 
 func (x *SweepAlbumsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[21]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1374,7 +1374,7 @@ func (x *SweepAlbumsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepAlbumsResponse.ProtoReflect.Descriptor instead.
 func (*SweepAlbumsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{21}
 }
 
 type ClearAlbumsRequest struct {
@@ -1387,7 +1387,7 @@ type ClearAlbumsRequest struct {
 
 func (x *ClearAlbumsRequest) Reset() {
 	*x = ClearAlbumsRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[22]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1399,7 +1399,7 @@ func (x *ClearAlbumsRequest) String() string {
 func (*ClearAlbumsRequest) ProtoMessage() {}
 
 func (x *ClearAlbumsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[22]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1412,7 +1412,7 @@ func (x *ClearAlbumsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearAlbumsRequest.ProtoReflect.Descriptor instead.
 func (*ClearAlbumsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ClearAlbumsRequest) GetFrom() uint64 {
@@ -1437,7 +1437,7 @@ type ClearAlbumsResponse struct {
 
 func (x *ClearAlbumsResponse) Reset() {
 	*x = ClearAlbumsResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[23]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1449,7 @@ func (x *ClearAlbumsResponse) String() string {
 func (*ClearAlbumsResponse) ProtoMessage() {}
 
 func (x *ClearAlbumsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[23]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1462,7 @@ func (x *ClearAlbumsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearAlbumsResponse.ProtoReflect.Descriptor instead.
 func (*ClearAlbumsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{23}
 }
 
 // AlbumChanged is sent when an album or its items change. Clients should refetch the album.
@@ -1475,7 +1475,7 @@ type AlbumChanged struct {
 
 func (x *AlbumChanged) Reset() {
 	*x = AlbumChanged{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[24]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1487,7 +1487,7 @@ func (x *AlbumChanged) String() string {
 func (*AlbumChanged) ProtoMessage() {}
 
 func (x *AlbumChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[24]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1500,7 +1500,7 @@ func (x *AlbumChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumChanged.ProtoReflect.Descriptor instead.
 func (*AlbumChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AlbumChanged) GetSeq() uint64 {
@@ -1524,7 +1524,7 @@ type AlbumSettings struct {
 
 func (x *AlbumSettings) Reset() {
 	*x = AlbumSettings{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[25]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1536,7 @@ func (x *AlbumSettings) String() string {
 func (*AlbumSettings) ProtoMessage() {}
 
 func (x *AlbumSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[25]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1549,7 +1549,7 @@ func (x *AlbumSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumSettings.ProtoReflect.Descriptor instead.
 func (*AlbumSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AlbumSettings) GetShared() bool {
@@ -1603,7 +1603,7 @@ type AlbumEntry struct {
 
 func (x *AlbumEntry) Reset() {
 	*x = AlbumEntry{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[26]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1615,7 @@ func (x *AlbumEntry) String() string {
 func (*AlbumEntry) ProtoMessage() {}
 
 func (x *AlbumEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[26]
+	mi := &file_actors_feature_community_albums_albums_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1628,7 @@ func (x *AlbumEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumEntry.ProtoReflect.Descriptor instead.
 func (*AlbumEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_community_albums_albums_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AlbumEntry) GetBy() uint32 {
@@ -1680,11 +1680,11 @@ func (x *AlbumEntry) GetFingerprint() uint64 {
 	return 0
 }
 
-var File_actors_feature_albums_albums_proto protoreflect.FileDescriptor
+var File_actors_feature_community_albums_albums_proto protoreflect.FileDescriptor
 
-const file_actors_feature_albums_albums_proto_rawDesc = "" +
+const file_actors_feature_community_albums_albums_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/albums/albums.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa8\x02\n" +
+	",actors/feature/community/albums/albums.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa8\x02\n" +
 	"\tAlbumView\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x0e\n" +
@@ -1821,19 +1821,19 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\tClearPage\x12\x1b.kith.v1.ClearAlbumsRequest\x1a\x1c.kith.v1.ClearAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_albums_albums_proto_rawDescOnce sync.Once
-	file_actors_feature_albums_albums_proto_rawDescData []byte
+	file_actors_feature_community_albums_albums_proto_rawDescOnce sync.Once
+	file_actors_feature_community_albums_albums_proto_rawDescData []byte
 )
 
-func file_actors_feature_albums_albums_proto_rawDescGZIP() []byte {
-	file_actors_feature_albums_albums_proto_rawDescOnce.Do(func() {
-		file_actors_feature_albums_albums_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_albums_albums_proto_rawDesc), len(file_actors_feature_albums_albums_proto_rawDesc)))
+func file_actors_feature_community_albums_albums_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_albums_albums_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_albums_albums_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_albums_albums_proto_rawDesc), len(file_actors_feature_community_albums_albums_proto_rawDesc)))
 	})
-	return file_actors_feature_albums_albums_proto_rawDescData
+	return file_actors_feature_community_albums_albums_proto_rawDescData
 }
 
-var file_actors_feature_albums_albums_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
-var file_actors_feature_albums_albums_proto_goTypes = []any{
+var file_actors_feature_community_albums_albums_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_actors_feature_community_albums_albums_proto_goTypes = []any{
 	(*AlbumView)(nil),                  // 0: kith.v1.AlbumView
 	(*AlbumItemView)(nil),              // 1: kith.v1.AlbumItemView
 	(*CreateAlbumRequest)(nil),         // 2: kith.v1.CreateAlbumRequest
@@ -1864,7 +1864,7 @@ var file_actors_feature_albums_albums_proto_goTypes = []any{
 	(*Album_Item)(nil),                 // 27: kith.v1.Album.Item
 	(*Readers)(nil),                    // 28: kith.v1.Readers
 }
-var file_actors_feature_albums_albums_proto_depIdxs = []int32{
+var file_actors_feature_community_albums_albums_proto_depIdxs = []int32{
 	1,  // 0: kith.v1.AlbumView.preview:type_name -> kith.v1.AlbumItemView
 	27, // 1: kith.v1.AlbumItemView.item:type_name -> kith.v1.Album.Item
 	28, // 2: kith.v1.CreateAlbumRequest.readers:type_name -> kith.v1.Readers
@@ -1902,29 +1902,29 @@ var file_actors_feature_albums_albums_proto_depIdxs = []int32{
 	0,  // [0:8] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_albums_albums_proto_init() }
-func file_actors_feature_albums_albums_proto_init() {
-	if File_actors_feature_albums_albums_proto != nil {
+func init() { file_actors_feature_community_albums_albums_proto_init() }
+func file_actors_feature_community_albums_albums_proto_init() {
+	if File_actors_feature_community_albums_albums_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_albums_albums_proto_msgTypes[4].OneofWrappers = []any{}
+	file_actors_feature_community_albums_albums_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_albums_albums_proto_rawDesc), len(file_actors_feature_albums_albums_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_albums_albums_proto_rawDesc), len(file_actors_feature_community_albums_albums_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_albums_albums_proto_goTypes,
-		DependencyIndexes: file_actors_feature_albums_albums_proto_depIdxs,
-		MessageInfos:      file_actors_feature_albums_albums_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_albums_albums_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_albums_albums_proto_depIdxs,
+		MessageInfos:      file_actors_feature_community_albums_albums_proto_msgTypes,
 	}.Build()
-	File_actors_feature_albums_albums_proto = out.File
-	file_actors_feature_albums_albums_proto_goTypes = nil
-	file_actors_feature_albums_albums_proto_depIdxs = nil
+	File_actors_feature_community_albums_albums_proto = out.File
+	file_actors_feature_community_albums_albums_proto_goTypes = nil
+	file_actors_feature_community_albums_albums_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/apps/apps.proto
+// source: actors/feature/platform/apps/apps.proto
 
 package pb
 
@@ -41,7 +41,7 @@ type AppItem struct {
 
 func (x *AppItem) Reset() {
 	*x = AppItem{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -53,7 +53,7 @@ func (x *AppItem) String() string {
 func (*AppItem) ProtoMessage() {}
 
 func (x *AppItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -66,7 +66,7 @@ func (x *AppItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppItem.ProtoReflect.Descriptor instead.
 func (*AppItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *AppItem) GetApp() string {
@@ -161,7 +161,7 @@ type AppPlan struct {
 
 func (x *AppPlan) Reset() {
 	*x = AppPlan{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -173,7 +173,7 @@ func (x *AppPlan) String() string {
 func (*AppPlan) ProtoMessage() {}
 
 func (x *AppPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -186,7 +186,7 @@ func (x *AppPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppPlan.ProtoReflect.Descriptor instead.
 func (*AppPlan) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *AppPlan) GetName() string {
@@ -243,7 +243,7 @@ type AppSetting struct {
 
 func (x *AppSetting) Reset() {
 	*x = AppSetting{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -255,7 +255,7 @@ func (x *AppSetting) String() string {
 func (*AppSetting) ProtoMessage() {}
 
 func (x *AppSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -268,7 +268,7 @@ func (x *AppSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSetting.ProtoReflect.Descriptor instead.
 func (*AppSetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *AppSetting) GetKey() string {
@@ -303,7 +303,7 @@ type AppSecret struct {
 
 func (x *AppSecret) Reset() {
 	*x = AppSecret{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -315,7 +315,7 @@ func (x *AppSecret) String() string {
 func (*AppSecret) ProtoMessage() {}
 
 func (x *AppSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -328,7 +328,7 @@ func (x *AppSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSecret.ProtoReflect.Descriptor instead.
 func (*AppSecret) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *AppSecret) GetCreatedAt() int64 {
@@ -360,7 +360,7 @@ type AppCallback struct {
 
 func (x *AppCallback) Reset() {
 	*x = AppCallback{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -372,7 +372,7 @@ func (x *AppCallback) String() string {
 func (*AppCallback) ProtoMessage() {}
 
 func (x *AppCallback) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -385,7 +385,7 @@ func (x *AppCallback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppCallback.ProtoReflect.Descriptor instead.
 func (*AppCallback) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AppCallback) GetId() string {
@@ -447,7 +447,7 @@ type AppDelivery struct {
 
 func (x *AppDelivery) Reset() {
 	*x = AppDelivery{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -459,7 +459,7 @@ func (x *AppDelivery) String() string {
 func (*AppDelivery) ProtoMessage() {}
 
 func (x *AppDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -472,7 +472,7 @@ func (x *AppDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppDelivery.ProtoReflect.Descriptor instead.
 func (*AppDelivery) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *AppDelivery) GetCallbackId() string {
@@ -539,7 +539,7 @@ type ListAppsRequest struct {
 
 func (x *ListAppsRequest) Reset() {
 	*x = ListAppsRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -551,7 +551,7 @@ func (x *ListAppsRequest) String() string {
 func (*ListAppsRequest) ProtoMessage() {}
 
 func (x *ListAppsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -564,7 +564,7 @@ func (x *ListAppsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAppsRequest.ProtoReflect.Descriptor instead.
 func (*ListAppsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{6}
 }
 
 type ListAppsResponse struct {
@@ -579,7 +579,7 @@ type ListAppsResponse struct {
 
 func (x *ListAppsResponse) Reset() {
 	*x = ListAppsResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +591,7 @@ func (x *ListAppsResponse) String() string {
 func (*ListAppsResponse) ProtoMessage() {}
 
 func (x *ListAppsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +604,7 @@ func (x *ListAppsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAppsResponse.ProtoReflect.Descriptor instead.
 func (*ListAppsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListAppsResponse) GetDeveloper() *Developer {
@@ -644,7 +644,7 @@ type CreateAppRequest struct {
 
 func (x *CreateAppRequest) Reset() {
 	*x = CreateAppRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -656,7 +656,7 @@ func (x *CreateAppRequest) String() string {
 func (*CreateAppRequest) ProtoMessage() {}
 
 func (x *CreateAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -669,7 +669,7 @@ func (x *CreateAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAppRequest.ProtoReflect.Descriptor instead.
 func (*CreateAppRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CreateAppRequest) GetApp() string {
@@ -689,7 +689,7 @@ type CreateAppResponse struct {
 
 func (x *CreateAppResponse) Reset() {
 	*x = CreateAppResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -701,7 +701,7 @@ func (x *CreateAppResponse) String() string {
 func (*CreateAppResponse) ProtoMessage() {}
 
 func (x *CreateAppResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -714,7 +714,7 @@ func (x *CreateAppResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAppResponse.ProtoReflect.Descriptor instead.
 func (*CreateAppResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CreateAppResponse) GetApp() *AppItem {
@@ -740,7 +740,7 @@ type GetAppRequest struct {
 
 func (x *GetAppRequest) Reset() {
 	*x = GetAppRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -752,7 +752,7 @@ func (x *GetAppRequest) String() string {
 func (*GetAppRequest) ProtoMessage() {}
 
 func (x *GetAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -765,7 +765,7 @@ func (x *GetAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAppRequest.ProtoReflect.Descriptor instead.
 func (*GetAppRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetAppRequest) GetApp() string {
@@ -786,7 +786,7 @@ type GetAppResponse struct {
 
 func (x *GetAppResponse) Reset() {
 	*x = GetAppResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -798,7 +798,7 @@ func (x *GetAppResponse) String() string {
 func (*GetAppResponse) ProtoMessage() {}
 
 func (x *GetAppResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -811,7 +811,7 @@ func (x *GetAppResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAppResponse.ProtoReflect.Descriptor instead.
 func (*GetAppResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetAppResponse) GetApp() *AppItem {
@@ -845,7 +845,7 @@ type SetAppRequest struct {
 
 func (x *SetAppRequest) Reset() {
 	*x = SetAppRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -857,7 +857,7 @@ func (x *SetAppRequest) String() string {
 func (*SetAppRequest) ProtoMessage() {}
 
 func (x *SetAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -870,7 +870,7 @@ func (x *SetAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAppRequest.ProtoReflect.Descriptor instead.
 func (*SetAppRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetAppRequest) GetApp() string {
@@ -895,7 +895,7 @@ type SetAppResponse struct {
 
 func (x *SetAppResponse) Reset() {
 	*x = SetAppResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -907,7 +907,7 @@ func (x *SetAppResponse) String() string {
 func (*SetAppResponse) ProtoMessage() {}
 
 func (x *SetAppResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -920,7 +920,7 @@ func (x *SetAppResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAppResponse.ProtoReflect.Descriptor instead.
 func (*SetAppResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{13}
 }
 
 type RotateAppSecretRequest struct {
@@ -933,7 +933,7 @@ type RotateAppSecretRequest struct {
 
 func (x *RotateAppSecretRequest) Reset() {
 	*x = RotateAppSecretRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -945,7 +945,7 @@ func (x *RotateAppSecretRequest) String() string {
 func (*RotateAppSecretRequest) ProtoMessage() {}
 
 func (x *RotateAppSecretRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -958,7 +958,7 @@ func (x *RotateAppSecretRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateAppSecretRequest.ProtoReflect.Descriptor instead.
 func (*RotateAppSecretRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RotateAppSecretRequest) GetApp() string {
@@ -984,7 +984,7 @@ type RotateAppSecretResponse struct {
 
 func (x *RotateAppSecretResponse) Reset() {
 	*x = RotateAppSecretResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +996,7 @@ func (x *RotateAppSecretResponse) String() string {
 func (*RotateAppSecretResponse) ProtoMessage() {}
 
 func (x *RotateAppSecretResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1009,7 @@ func (x *RotateAppSecretResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateAppSecretResponse.ProtoReflect.Descriptor instead.
 func (*RotateAppSecretResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RotateAppSecretResponse) GetClientSecret() string {
@@ -1028,7 +1028,7 @@ type AppUsageRequest struct {
 
 func (x *AppUsageRequest) Reset() {
 	*x = AppUsageRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1040,7 @@ func (x *AppUsageRequest) String() string {
 func (*AppUsageRequest) ProtoMessage() {}
 
 func (x *AppUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1053,7 @@ func (x *AppUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppUsageRequest.ProtoReflect.Descriptor instead.
 func (*AppUsageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AppUsageRequest) GetApp() string {
@@ -1076,7 +1076,7 @@ type AppUsageResponse struct {
 
 func (x *AppUsageResponse) Reset() {
 	*x = AppUsageResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1088,7 +1088,7 @@ func (x *AppUsageResponse) String() string {
 func (*AppUsageResponse) ProtoMessage() {}
 
 func (x *AppUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,7 +1101,7 @@ func (x *AppUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppUsageResponse.ProtoReflect.Descriptor instead.
 func (*AppUsageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AppUsageResponse) GetUsers() uint64 {
@@ -1149,7 +1149,7 @@ type AppLinkRequest struct {
 
 func (x *AppLinkRequest) Reset() {
 	*x = AppLinkRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[18]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1161,7 @@ func (x *AppLinkRequest) String() string {
 func (*AppLinkRequest) ProtoMessage() {}
 
 func (x *AppLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[18]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1174,7 @@ func (x *AppLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppLinkRequest.ProtoReflect.Descriptor instead.
 func (*AppLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AppLinkRequest) GetApp() string {
@@ -1200,7 +1200,7 @@ type AppLinkResponse struct {
 
 func (x *AppLinkResponse) Reset() {
 	*x = AppLinkResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[19]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1212,7 +1212,7 @@ func (x *AppLinkResponse) String() string {
 func (*AppLinkResponse) ProtoMessage() {}
 
 func (x *AppLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[19]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1225,7 +1225,7 @@ func (x *AppLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppLinkResponse.ProtoReflect.Descriptor instead.
 func (*AppLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AppLinkResponse) GetUrl() string {
@@ -1244,7 +1244,7 @@ type DeleteAppRequest struct {
 
 func (x *DeleteAppRequest) Reset() {
 	*x = DeleteAppRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[20]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1256,7 +1256,7 @@ func (x *DeleteAppRequest) String() string {
 func (*DeleteAppRequest) ProtoMessage() {}
 
 func (x *DeleteAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[20]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1269,7 +1269,7 @@ func (x *DeleteAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAppRequest.ProtoReflect.Descriptor instead.
 func (*DeleteAppRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DeleteAppRequest) GetApp() string {
@@ -1287,7 +1287,7 @@ type DeleteAppResponse struct {
 
 func (x *DeleteAppResponse) Reset() {
 	*x = DeleteAppResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[21]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1299,7 +1299,7 @@ func (x *DeleteAppResponse) String() string {
 func (*DeleteAppResponse) ProtoMessage() {}
 
 func (x *DeleteAppResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[21]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1312,7 +1312,7 @@ func (x *DeleteAppResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAppResponse.ProtoReflect.Descriptor instead.
 func (*DeleteAppResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{21}
 }
 
 type AppCallbacksRequest struct {
@@ -1324,7 +1324,7 @@ type AppCallbacksRequest struct {
 
 func (x *AppCallbacksRequest) Reset() {
 	*x = AppCallbacksRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[22]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1336,7 @@ func (x *AppCallbacksRequest) String() string {
 func (*AppCallbacksRequest) ProtoMessage() {}
 
 func (x *AppCallbacksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[22]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1349,7 @@ func (x *AppCallbacksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppCallbacksRequest.ProtoReflect.Descriptor instead.
 func (*AppCallbacksRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AppCallbacksRequest) GetApp() string {
@@ -1370,7 +1370,7 @@ type AppCallbacksResponse struct {
 
 func (x *AppCallbacksResponse) Reset() {
 	*x = AppCallbacksResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[23]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1382,7 @@ func (x *AppCallbacksResponse) String() string {
 func (*AppCallbacksResponse) ProtoMessage() {}
 
 func (x *AppCallbacksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[23]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1395,7 @@ func (x *AppCallbacksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppCallbacksResponse.ProtoReflect.Descriptor instead.
 func (*AppCallbacksResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AppCallbacksResponse) GetCallbacks() []*AppCallback {
@@ -1429,7 +1429,7 @@ type AddAppCallbackRequest struct {
 
 func (x *AddAppCallbackRequest) Reset() {
 	*x = AddAppCallbackRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[24]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1441,7 +1441,7 @@ func (x *AddAppCallbackRequest) String() string {
 func (*AddAppCallbackRequest) ProtoMessage() {}
 
 func (x *AddAppCallbackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[24]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1454,7 @@ func (x *AddAppCallbackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddAppCallbackRequest.ProtoReflect.Descriptor instead.
 func (*AddAppCallbackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AddAppCallbackRequest) GetApp() string {
@@ -1481,7 +1481,7 @@ type AddAppCallbackResponse struct {
 
 func (x *AddAppCallbackResponse) Reset() {
 	*x = AddAppCallbackResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[25]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1493,7 @@ func (x *AddAppCallbackResponse) String() string {
 func (*AddAppCallbackResponse) ProtoMessage() {}
 
 func (x *AddAppCallbackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[25]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1506,7 @@ func (x *AddAppCallbackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddAppCallbackResponse.ProtoReflect.Descriptor instead.
 func (*AddAppCallbackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AddAppCallbackResponse) GetId() string {
@@ -1533,7 +1533,7 @@ type RemoveAppCallbackRequest struct {
 
 func (x *RemoveAppCallbackRequest) Reset() {
 	*x = RemoveAppCallbackRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[26]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1545,7 +1545,7 @@ func (x *RemoveAppCallbackRequest) String() string {
 func (*RemoveAppCallbackRequest) ProtoMessage() {}
 
 func (x *RemoveAppCallbackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[26]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1558,7 +1558,7 @@ func (x *RemoveAppCallbackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAppCallbackRequest.ProtoReflect.Descriptor instead.
 func (*RemoveAppCallbackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RemoveAppCallbackRequest) GetApp() string {
@@ -1583,7 +1583,7 @@ type RemoveAppCallbackResponse struct {
 
 func (x *RemoveAppCallbackResponse) Reset() {
 	*x = RemoveAppCallbackResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[27]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1595,7 @@ func (x *RemoveAppCallbackResponse) String() string {
 func (*RemoveAppCallbackResponse) ProtoMessage() {}
 
 func (x *RemoveAppCallbackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[27]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1608,7 @@ func (x *RemoveAppCallbackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAppCallbackResponse.ProtoReflect.Descriptor instead.
 func (*RemoveAppCallbackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{27}
 }
 
 type ReplayAppCallbacksRequest struct {
@@ -1620,7 +1620,7 @@ type ReplayAppCallbacksRequest struct {
 
 func (x *ReplayAppCallbacksRequest) Reset() {
 	*x = ReplayAppCallbacksRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[28]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1632,7 @@ func (x *ReplayAppCallbacksRequest) String() string {
 func (*ReplayAppCallbacksRequest) ProtoMessage() {}
 
 func (x *ReplayAppCallbacksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[28]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1645,7 @@ func (x *ReplayAppCallbacksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplayAppCallbacksRequest.ProtoReflect.Descriptor instead.
 func (*ReplayAppCallbacksRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReplayAppCallbacksRequest) GetApp() string {
@@ -1663,7 +1663,7 @@ type ReplayAppCallbacksResponse struct {
 
 func (x *ReplayAppCallbacksResponse) Reset() {
 	*x = ReplayAppCallbacksResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[29]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1675,7 @@ func (x *ReplayAppCallbacksResponse) String() string {
 func (*ReplayAppCallbacksResponse) ProtoMessage() {}
 
 func (x *ReplayAppCallbacksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[29]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1688,7 @@ func (x *ReplayAppCallbacksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplayAppCallbacksResponse.ProtoReflect.Descriptor instead.
 func (*ReplayAppCallbacksResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{29}
 }
 
 type SubscribeAppRequest struct {
@@ -1701,7 +1701,7 @@ type SubscribeAppRequest struct {
 
 func (x *SubscribeAppRequest) Reset() {
 	*x = SubscribeAppRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[30]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1713,7 +1713,7 @@ func (x *SubscribeAppRequest) String() string {
 func (*SubscribeAppRequest) ProtoMessage() {}
 
 func (x *SubscribeAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[30]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,7 +1726,7 @@ func (x *SubscribeAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeAppRequest.ProtoReflect.Descriptor instead.
 func (*SubscribeAppRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SubscribeAppRequest) GetApp() string {
@@ -1752,7 +1752,7 @@ type SubscribeAppResponse struct {
 
 func (x *SubscribeAppResponse) Reset() {
 	*x = SubscribeAppResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[31]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1764,7 +1764,7 @@ func (x *SubscribeAppResponse) String() string {
 func (*SubscribeAppResponse) ProtoMessage() {}
 
 func (x *SubscribeAppResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[31]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1777,7 +1777,7 @@ func (x *SubscribeAppResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeAppResponse.ProtoReflect.Descriptor instead.
 func (*SubscribeAppResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SubscribeAppResponse) GetUrl() string {
@@ -1797,7 +1797,7 @@ type SetAppRenewalRequest struct {
 
 func (x *SetAppRenewalRequest) Reset() {
 	*x = SetAppRenewalRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[32]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1809,7 @@ func (x *SetAppRenewalRequest) String() string {
 func (*SetAppRenewalRequest) ProtoMessage() {}
 
 func (x *SetAppRenewalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[32]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1822,7 @@ func (x *SetAppRenewalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAppRenewalRequest.ProtoReflect.Descriptor instead.
 func (*SetAppRenewalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SetAppRenewalRequest) GetApp() string {
@@ -1847,7 +1847,7 @@ type SetAppRenewalResponse struct {
 
 func (x *SetAppRenewalResponse) Reset() {
 	*x = SetAppRenewalResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[33]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1859,7 +1859,7 @@ func (x *SetAppRenewalResponse) String() string {
 func (*SetAppRenewalResponse) ProtoMessage() {}
 
 func (x *SetAppRenewalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[33]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1872,7 +1872,7 @@ func (x *SetAppRenewalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAppRenewalResponse.ProtoReflect.Descriptor instead.
 func (*SetAppRenewalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{33}
 }
 
 type RefreshAppRequest struct {
@@ -1884,7 +1884,7 @@ type RefreshAppRequest struct {
 
 func (x *RefreshAppRequest) Reset() {
 	*x = RefreshAppRequest{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[34]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1896,7 +1896,7 @@ func (x *RefreshAppRequest) String() string {
 func (*RefreshAppRequest) ProtoMessage() {}
 
 func (x *RefreshAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[34]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1909,7 +1909,7 @@ func (x *RefreshAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshAppRequest.ProtoReflect.Descriptor instead.
 func (*RefreshAppRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RefreshAppRequest) GetApp() string {
@@ -1928,7 +1928,7 @@ type RefreshAppResponse struct {
 
 func (x *RefreshAppResponse) Reset() {
 	*x = RefreshAppResponse{}
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[35]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1940,7 +1940,7 @@ func (x *RefreshAppResponse) String() string {
 func (*RefreshAppResponse) ProtoMessage() {}
 
 func (x *RefreshAppResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_apps_proto_msgTypes[35]
+	mi := &file_actors_feature_platform_apps_apps_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,7 +1953,7 @@ func (x *RefreshAppResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshAppResponse.ProtoReflect.Descriptor instead.
 func (*RefreshAppResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_apps_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_platform_apps_apps_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RefreshAppResponse) GetApp() *AppItem {
@@ -1963,11 +1963,11 @@ func (x *RefreshAppResponse) GetApp() *AppItem {
 	return nil
 }
 
-var File_actors_feature_apps_apps_proto protoreflect.FileDescriptor
+var File_actors_feature_platform_apps_apps_proto protoreflect.FileDescriptor
 
-const file_actors_feature_apps_apps_proto_rawDesc = "" +
+const file_actors_feature_platform_apps_apps_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/apps/apps.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a$actors/feature/apps/developers.proto\x1a$actors/feature/premium/premium.proto\x1a actors/feature/usage/usage.proto\"\xc1\x02\n" +
+	"'actors/feature/platform/apps/apps.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a-actors/feature/platform/apps/developers.proto\x1a,actors/feature/billing/premium/premium.proto\x1a)actors/feature/platform/usage/usage.proto\"\xc1\x02\n" +
 	"\aAppItem\x12\x10\n" +
 	"\x03app\x18\x01 \x01(\tR\x03app\x12\x10\n" +
 	"\x03org\x18\x02 \x01(\tR\x03org\x12\x16\n" +
@@ -2117,19 +2117,19 @@ const file_actors_feature_apps_apps_proto_rawDesc = "" +
 	"\aRefresh\x12\x1a.kith.v1.RefreshAppRequest\x1a\x1b.kith.v1.RefreshAppResponse\"\b\x8a\xb5\x18\x04@\x01`\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_apps_apps_proto_rawDescOnce sync.Once
-	file_actors_feature_apps_apps_proto_rawDescData []byte
+	file_actors_feature_platform_apps_apps_proto_rawDescOnce sync.Once
+	file_actors_feature_platform_apps_apps_proto_rawDescData []byte
 )
 
-func file_actors_feature_apps_apps_proto_rawDescGZIP() []byte {
-	file_actors_feature_apps_apps_proto_rawDescOnce.Do(func() {
-		file_actors_feature_apps_apps_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_apps_apps_proto_rawDesc), len(file_actors_feature_apps_apps_proto_rawDesc)))
+func file_actors_feature_platform_apps_apps_proto_rawDescGZIP() []byte {
+	file_actors_feature_platform_apps_apps_proto_rawDescOnce.Do(func() {
+		file_actors_feature_platform_apps_apps_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_platform_apps_apps_proto_rawDesc), len(file_actors_feature_platform_apps_apps_proto_rawDesc)))
 	})
-	return file_actors_feature_apps_apps_proto_rawDescData
+	return file_actors_feature_platform_apps_apps_proto_rawDescData
 }
 
-var file_actors_feature_apps_apps_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
-var file_actors_feature_apps_apps_proto_goTypes = []any{
+var file_actors_feature_platform_apps_apps_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_actors_feature_platform_apps_apps_proto_goTypes = []any{
 	(*AppItem)(nil),                    // 0: kith.v1.AppItem
 	(*AppPlan)(nil),                    // 1: kith.v1.AppPlan
 	(*AppSetting)(nil),                 // 2: kith.v1.AppSetting
@@ -2171,7 +2171,7 @@ var file_actors_feature_apps_apps_proto_goTypes = []any{
 	(*Developer)(nil),                  // 38: kith.v1.Developer
 	(*TenantUsageDay)(nil),             // 39: kith.v1.TenantUsageDay
 }
-var file_actors_feature_apps_apps_proto_depIdxs = []int32{
+var file_actors_feature_platform_apps_apps_proto_depIdxs = []int32{
 	36, // 0: kith.v1.AppItem.billing:type_name -> kith.v1.PremiumBilling.State
 	37, // 1: kith.v1.AppPlan.quotas:type_name -> kith.v1.TenantQuota
 	38, // 2: kith.v1.ListAppsResponse.developer:type_name -> kith.v1.Developer
@@ -2225,30 +2225,30 @@ var file_actors_feature_apps_apps_proto_depIdxs = []int32{
 	0,  // [0:16] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_apps_apps_proto_init() }
-func file_actors_feature_apps_apps_proto_init() {
-	if File_actors_feature_apps_apps_proto != nil {
+func init() { file_actors_feature_platform_apps_apps_proto_init() }
+func file_actors_feature_platform_apps_apps_proto_init() {
+	if File_actors_feature_platform_apps_apps_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
-	file_actors_feature_apps_developers_proto_init()
-	file_actors_feature_premium_premium_proto_init()
-	file_actors_feature_usage_usage_proto_init()
+	file_actors_feature_platform_apps_developers_proto_init()
+	file_actors_feature_billing_premium_premium_proto_init()
+	file_actors_feature_platform_usage_usage_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_apps_apps_proto_rawDesc), len(file_actors_feature_apps_apps_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_platform_apps_apps_proto_rawDesc), len(file_actors_feature_platform_apps_apps_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_apps_apps_proto_goTypes,
-		DependencyIndexes: file_actors_feature_apps_apps_proto_depIdxs,
-		MessageInfos:      file_actors_feature_apps_apps_proto_msgTypes,
+		GoTypes:           file_actors_feature_platform_apps_apps_proto_goTypes,
+		DependencyIndexes: file_actors_feature_platform_apps_apps_proto_depIdxs,
+		MessageInfos:      file_actors_feature_platform_apps_apps_proto_msgTypes,
 	}.Build()
-	File_actors_feature_apps_apps_proto = out.File
-	file_actors_feature_apps_apps_proto_goTypes = nil
-	file_actors_feature_apps_apps_proto_depIdxs = nil
+	File_actors_feature_platform_apps_apps_proto = out.File
+	file_actors_feature_platform_apps_apps_proto_goTypes = nil
+	file_actors_feature_platform_apps_apps_proto_depIdxs = nil
 }

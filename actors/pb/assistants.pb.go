@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/assistants/assistants.proto
+// source: actors/feature/automation/assistants/assistants.proto
 
 package pb
 
@@ -63,11 +63,11 @@ func (x Grant_Scope) String() string {
 }
 
 func (Grant_Scope) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_assistants_assistants_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_automation_assistants_assistants_proto_enumTypes[0].Descriptor()
 }
 
 func (Grant_Scope) Type() protoreflect.EnumType {
-	return &file_actors_feature_assistants_assistants_proto_enumTypes[0]
+	return &file_actors_feature_automation_assistants_assistants_proto_enumTypes[0]
 }
 
 func (x Grant_Scope) Number() protoreflect.EnumNumber {
@@ -76,7 +76,7 @@ func (x Grant_Scope) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Grant_Scope.Descriptor instead.
 func (Grant_Scope) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{15, 0}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{15, 0}
 }
 
 // A Field is a category of data that was sent to the model.
@@ -131,11 +131,11 @@ func (x AnswerReceipt_Field) String() string {
 }
 
 func (AnswerReceipt_Field) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_assistants_assistants_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_automation_assistants_assistants_proto_enumTypes[1].Descriptor()
 }
 
 func (AnswerReceipt_Field) Type() protoreflect.EnumType {
-	return &file_actors_feature_assistants_assistants_proto_enumTypes[1]
+	return &file_actors_feature_automation_assistants_assistants_proto_enumTypes[1]
 }
 
 func (x AnswerReceipt_Field) Number() protoreflect.EnumNumber {
@@ -144,7 +144,7 @@ func (x AnswerReceipt_Field) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AnswerReceipt_Field.Descriptor instead.
 func (AnswerReceipt_Field) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{25, 0}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type ListAssistantsRequest struct {
@@ -155,7 +155,7 @@ type ListAssistantsRequest struct {
 
 func (x *ListAssistantsRequest) Reset() {
 	*x = ListAssistantsRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -167,7 +167,7 @@ func (x *ListAssistantsRequest) String() string {
 func (*ListAssistantsRequest) ProtoMessage() {}
 
 func (x *ListAssistantsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -180,7 +180,7 @@ func (x *ListAssistantsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAssistantsRequest.ProtoReflect.Descriptor instead.
 func (*ListAssistantsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{0}
 }
 
 type ListAssistantsResponse struct {
@@ -196,7 +196,7 @@ type ListAssistantsResponse struct {
 
 func (x *ListAssistantsResponse) Reset() {
 	*x = ListAssistantsResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -208,7 +208,7 @@ func (x *ListAssistantsResponse) String() string {
 func (*ListAssistantsResponse) ProtoMessage() {}
 
 func (x *ListAssistantsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -221,7 +221,7 @@ func (x *ListAssistantsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAssistantsResponse.ProtoReflect.Descriptor instead.
 func (*ListAssistantsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListAssistantsResponse) GetAssistants() []*AssistantItem {
@@ -275,7 +275,7 @@ type AssistantItem struct {
 
 func (x *AssistantItem) Reset() {
 	*x = AssistantItem{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -287,7 +287,7 @@ func (x *AssistantItem) String() string {
 func (*AssistantItem) ProtoMessage() {}
 
 func (x *AssistantItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -300,7 +300,7 @@ func (x *AssistantItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantItem.ProtoReflect.Descriptor instead.
 func (*AssistantItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *AssistantItem) GetUserId() string {
@@ -368,7 +368,7 @@ type OpenAnswersRequest struct {
 
 func (x *OpenAnswersRequest) Reset() {
 	*x = OpenAnswersRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -380,7 +380,7 @@ func (x *OpenAnswersRequest) String() string {
 func (*OpenAnswersRequest) ProtoMessage() {}
 
 func (x *OpenAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -393,7 +393,7 @@ func (x *OpenAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAnswersRequest.ProtoReflect.Descriptor instead.
 func (*OpenAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *OpenAnswersRequest) GetConversationId() uint64 {
@@ -412,7 +412,7 @@ type OpenAnswersResponse struct {
 
 func (x *OpenAnswersResponse) Reset() {
 	*x = OpenAnswersResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -424,7 +424,7 @@ func (x *OpenAnswersResponse) String() string {
 func (*OpenAnswersResponse) ProtoMessage() {}
 
 func (x *OpenAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -437,7 +437,7 @@ func (x *OpenAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAnswersResponse.ProtoReflect.Descriptor instead.
 func (*OpenAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *OpenAnswersResponse) GetAnswers() []*OpenAnswerItem {
@@ -462,7 +462,7 @@ type OpenAnswerItem struct {
 
 func (x *OpenAnswerItem) Reset() {
 	*x = OpenAnswerItem{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +474,7 @@ func (x *OpenAnswerItem) String() string {
 func (*OpenAnswerItem) ProtoMessage() {}
 
 func (x *OpenAnswerItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,7 +487,7 @@ func (x *OpenAnswerItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAnswerItem.ProtoReflect.Descriptor instead.
 func (*OpenAnswerItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OpenAnswerItem) GetQuestion() uint64 {
@@ -536,7 +536,7 @@ type AnswerTextRequest struct {
 
 func (x *AnswerTextRequest) Reset() {
 	*x = AnswerTextRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -548,7 +548,7 @@ func (x *AnswerTextRequest) String() string {
 func (*AnswerTextRequest) ProtoMessage() {}
 
 func (x *AnswerTextRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -561,7 +561,7 @@ func (x *AnswerTextRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerTextRequest.ProtoReflect.Descriptor instead.
 func (*AnswerTextRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AnswerTextRequest) GetConversationId() uint64 {
@@ -597,7 +597,7 @@ type AnswerTextResponse struct {
 
 func (x *AnswerTextResponse) Reset() {
 	*x = AnswerTextResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -609,7 +609,7 @@ func (x *AnswerTextResponse) String() string {
 func (*AnswerTextResponse) ProtoMessage() {}
 
 func (x *AnswerTextResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -622,7 +622,7 @@ func (x *AnswerTextResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerTextResponse.ProtoReflect.Descriptor instead.
 func (*AnswerTextResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *AnswerTextResponse) GetAttempt() uint32 {
@@ -663,7 +663,7 @@ type AnswerReceiptRequest struct {
 
 func (x *AnswerReceiptRequest) Reset() {
 	*x = AnswerReceiptRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +675,7 @@ func (x *AnswerReceiptRequest) String() string {
 func (*AnswerReceiptRequest) ProtoMessage() {}
 
 func (x *AnswerReceiptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +688,7 @@ func (x *AnswerReceiptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerReceiptRequest.ProtoReflect.Descriptor instead.
 func (*AnswerReceiptRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AnswerReceiptRequest) GetConversationId() uint64 {
@@ -716,7 +716,7 @@ type StopAnswerRequest struct {
 
 func (x *StopAnswerRequest) Reset() {
 	*x = StopAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +728,7 @@ func (x *StopAnswerRequest) String() string {
 func (*StopAnswerRequest) ProtoMessage() {}
 
 func (x *StopAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +741,7 @@ func (x *StopAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopAnswerRequest.ProtoReflect.Descriptor instead.
 func (*StopAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StopAnswerRequest) GetConversationId() uint64 {
@@ -767,7 +767,7 @@ type StopAnswerResponse struct {
 
 func (x *StopAnswerResponse) Reset() {
 	*x = StopAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -779,7 +779,7 @@ func (x *StopAnswerResponse) String() string {
 func (*StopAnswerResponse) ProtoMessage() {}
 
 func (x *StopAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -792,7 +792,7 @@ func (x *StopAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopAnswerResponse.ProtoReflect.Descriptor instead.
 func (*StopAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StopAnswerResponse) GetSeq() uint64 {
@@ -814,7 +814,7 @@ type AnswerPending struct {
 
 func (x *AnswerPending) Reset() {
 	*x = AnswerPending{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -826,7 +826,7 @@ func (x *AnswerPending) String() string {
 func (*AnswerPending) ProtoMessage() {}
 
 func (x *AnswerPending) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -839,7 +839,7 @@ func (x *AnswerPending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerPending.ProtoReflect.Descriptor instead.
 func (*AnswerPending) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AnswerPending) GetQuestion() uint64 {
@@ -871,7 +871,7 @@ type AnswerChunk struct {
 
 func (x *AnswerChunk) Reset() {
 	*x = AnswerChunk{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -883,7 +883,7 @@ func (x *AnswerChunk) String() string {
 func (*AnswerChunk) ProtoMessage() {}
 
 func (x *AnswerChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -896,7 +896,7 @@ func (x *AnswerChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerChunk.ProtoReflect.Descriptor instead.
 func (*AnswerChunk) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AnswerChunk) GetQuestion() uint64 {
@@ -939,7 +939,7 @@ type AnswerEnded struct {
 
 func (x *AnswerEnded) Reset() {
 	*x = AnswerEnded{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -951,7 +951,7 @@ func (x *AnswerEnded) String() string {
 func (*AnswerEnded) ProtoMessage() {}
 
 func (x *AnswerEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -964,7 +964,7 @@ func (x *AnswerEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEnded.ProtoReflect.Descriptor instead.
 func (*AnswerEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AnswerEnded) GetQuestion() uint64 {
@@ -990,7 +990,7 @@ type GrantsChanged struct {
 
 func (x *GrantsChanged) Reset() {
 	*x = GrantsChanged{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1002,7 @@ func (x *GrantsChanged) String() string {
 func (*GrantsChanged) ProtoMessage() {}
 
 func (x *GrantsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1015,7 @@ func (x *GrantsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantsChanged.ProtoReflect.Descriptor instead.
 func (*GrantsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{14}
 }
 
 // A Grant allows an assistant to read certain data when it answers the user.
@@ -1038,7 +1038,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1050,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1063,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Grant) GetId() uint64 {
@@ -1156,7 +1156,7 @@ type AnswerSource struct {
 
 func (x *AnswerSource) Reset() {
 	*x = AnswerSource{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1168,7 @@ func (x *AnswerSource) String() string {
 func (*AnswerSource) ProtoMessage() {}
 
 func (x *AnswerSource) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1181,7 @@ func (x *AnswerSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerSource.ProtoReflect.Descriptor instead.
 func (*AnswerSource) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AnswerSource) GetConversationId() uint64 {
@@ -1221,7 +1221,7 @@ type CheckGrantRequest struct {
 
 func (x *CheckGrantRequest) Reset() {
 	*x = CheckGrantRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1233,7 +1233,7 @@ func (x *CheckGrantRequest) String() string {
 func (*CheckGrantRequest) ProtoMessage() {}
 
 func (x *CheckGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1246,7 +1246,7 @@ func (x *CheckGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckGrantRequest.ProtoReflect.Descriptor instead.
 func (*CheckGrantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CheckGrantRequest) GetConversationId() uint64 {
@@ -1264,7 +1264,7 @@ type CheckGrantResponse struct {
 
 func (x *CheckGrantResponse) Reset() {
 	*x = CheckGrantResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1276,7 @@ func (x *CheckGrantResponse) String() string {
 func (*CheckGrantResponse) ProtoMessage() {}
 
 func (x *CheckGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1289,7 @@ func (x *CheckGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckGrantResponse.ProtoReflect.Descriptor instead.
 func (*CheckGrantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{18}
 }
 
 type GrantRequest struct {
@@ -1311,7 +1311,7 @@ type GrantRequest struct {
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1323,7 +1323,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1336,7 +1336,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GrantRequest) GetAssistant() string {
@@ -1411,7 +1411,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1423,7 +1423,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1436,7 +1436,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GrantResponse) GetGrant() *Grant {
@@ -1456,7 +1456,7 @@ type RevokeGrantRequest struct {
 
 func (x *RevokeGrantRequest) Reset() {
 	*x = RevokeGrantRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1468,7 +1468,7 @@ func (x *RevokeGrantRequest) String() string {
 func (*RevokeGrantRequest) ProtoMessage() {}
 
 func (x *RevokeGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1481,7 +1481,7 @@ func (x *RevokeGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrantRequest.ProtoReflect.Descriptor instead.
 func (*RevokeGrantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RevokeGrantRequest) GetRequestId() string {
@@ -1506,7 +1506,7 @@ type RevokeGrantResponse struct {
 
 func (x *RevokeGrantResponse) Reset() {
 	*x = RevokeGrantResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[22]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +1518,7 @@ func (x *RevokeGrantResponse) String() string {
 func (*RevokeGrantResponse) ProtoMessage() {}
 
 func (x *RevokeGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[22]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +1531,7 @@ func (x *RevokeGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrantResponse.ProtoReflect.Descriptor instead.
 func (*RevokeGrantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{22}
 }
 
 type ListGrantsRequest struct {
@@ -1542,7 +1542,7 @@ type ListGrantsRequest struct {
 
 func (x *ListGrantsRequest) Reset() {
 	*x = ListGrantsRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[23]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1554,7 +1554,7 @@ func (x *ListGrantsRequest) String() string {
 func (*ListGrantsRequest) ProtoMessage() {}
 
 func (x *ListGrantsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[23]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1567,7 +1567,7 @@ func (x *ListGrantsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGrantsRequest.ProtoReflect.Descriptor instead.
 func (*ListGrantsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{23}
 }
 
 type ListGrantsResponse struct {
@@ -1579,7 +1579,7 @@ type ListGrantsResponse struct {
 
 func (x *ListGrantsResponse) Reset() {
 	*x = ListGrantsResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1591,7 +1591,7 @@ func (x *ListGrantsResponse) String() string {
 func (*ListGrantsResponse) ProtoMessage() {}
 
 func (x *ListGrantsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1604,7 +1604,7 @@ func (x *ListGrantsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGrantsResponse.ProtoReflect.Descriptor instead.
 func (*ListGrantsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListGrantsResponse) GetGrants() []*Grant {
@@ -1636,7 +1636,7 @@ type AnswerReceipt struct {
 
 func (x *AnswerReceipt) Reset() {
 	*x = AnswerReceipt{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1648,7 +1648,7 @@ func (x *AnswerReceipt) String() string {
 func (*AnswerReceipt) ProtoMessage() {}
 
 func (x *AnswerReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1661,7 +1661,7 @@ func (x *AnswerReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerReceipt.ProtoReflect.Descriptor instead.
 func (*AnswerReceipt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AnswerReceipt) GetAsker() uint32 {
@@ -1767,7 +1767,7 @@ type QuotedAuthor struct {
 
 func (x *QuotedAuthor) Reset() {
 	*x = QuotedAuthor{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1779,7 +1779,7 @@ func (x *QuotedAuthor) String() string {
 func (*QuotedAuthor) ProtoMessage() {}
 
 func (x *QuotedAuthor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1792,7 +1792,7 @@ func (x *QuotedAuthor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotedAuthor.ProtoReflect.Descriptor instead.
 func (*QuotedAuthor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *QuotedAuthor) GetConversationId() uint64 {
@@ -1825,7 +1825,7 @@ type AuthorAllowsResponse struct {
 
 func (x *AuthorAllowsResponse) Reset() {
 	*x = AuthorAllowsResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1837,7 @@ func (x *AuthorAllowsResponse) String() string {
 func (*AuthorAllowsResponse) ProtoMessage() {}
 
 func (x *AuthorAllowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1850,7 @@ func (x *AuthorAllowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorAllowsResponse.ProtoReflect.Descriptor instead.
 func (*AuthorAllowsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AuthorAllowsResponse) GetYes() bool {
@@ -1878,7 +1878,7 @@ type OpenAnswer struct {
 
 func (x *OpenAnswer) Reset() {
 	*x = OpenAnswer{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1890,7 +1890,7 @@ func (x *OpenAnswer) String() string {
 func (*OpenAnswer) ProtoMessage() {}
 
 func (x *OpenAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1903,7 +1903,7 @@ func (x *OpenAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAnswer.ProtoReflect.Descriptor instead.
 func (*OpenAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OpenAnswer) GetAssistant() string {
@@ -1982,7 +1982,7 @@ type AnswerPart struct {
 
 func (x *AnswerPart) Reset() {
 	*x = AnswerPart{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1994,7 +1994,7 @@ func (x *AnswerPart) String() string {
 func (*AnswerPart) ProtoMessage() {}
 
 func (x *AnswerPart) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2007,7 +2007,7 @@ func (x *AnswerPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerPart.ProtoReflect.Descriptor instead.
 func (*AnswerPart) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AnswerPart) GetText() string {
@@ -2039,7 +2039,7 @@ type OpenQuestion struct {
 
 func (x *OpenQuestion) Reset() {
 	*x = OpenQuestion{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2051,7 +2051,7 @@ func (x *OpenQuestion) String() string {
 func (*OpenQuestion) ProtoMessage() {}
 
 func (x *OpenQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2064,7 +2064,7 @@ func (x *OpenQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenQuestion.ProtoReflect.Descriptor instead.
 func (*OpenQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *OpenQuestion) GetConversationId() uint64 {
@@ -2119,7 +2119,7 @@ type QuestionQuota struct {
 
 func (x *QuestionQuota) Reset() {
 	*x = QuestionQuota{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2131,7 +2131,7 @@ func (x *QuestionQuota) String() string {
 func (*QuestionQuota) ProtoMessage() {}
 
 func (x *QuestionQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2144,7 @@ func (x *QuestionQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuestionQuota.ProtoReflect.Descriptor instead.
 func (*QuestionQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *QuestionQuota) GetCountsUntil() int64 {
@@ -2175,7 +2175,7 @@ type AssistantUse struct {
 
 func (x *AssistantUse) Reset() {
 	*x = AssistantUse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2187,7 +2187,7 @@ func (x *AssistantUse) String() string {
 func (*AssistantUse) ProtoMessage() {}
 
 func (x *AssistantUse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2200,7 +2200,7 @@ func (x *AssistantUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantUse.ProtoReflect.Descriptor instead.
 func (*AssistantUse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AssistantUse) GetAt() int64 {
@@ -2299,7 +2299,7 @@ type UseTexts struct {
 
 func (x *UseTexts) Reset() {
 	*x = UseTexts{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2311,7 +2311,7 @@ func (x *UseTexts) String() string {
 func (*UseTexts) ProtoMessage() {}
 
 func (x *UseTexts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2324,7 +2324,7 @@ func (x *UseTexts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseTexts.ProtoReflect.Descriptor instead.
 func (*UseTexts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *UseTexts) GetQuestion() string {
@@ -2352,7 +2352,7 @@ type KeptQuestion struct {
 
 func (x *KeptQuestion) Reset() {
 	*x = KeptQuestion{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2364,7 +2364,7 @@ func (x *KeptQuestion) String() string {
 func (*KeptQuestion) ProtoMessage() {}
 
 func (x *KeptQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2377,7 +2377,7 @@ func (x *KeptQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptQuestion.ProtoReflect.Descriptor instead.
 func (*KeptQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *KeptQuestion) GetUse() uint64 {
@@ -2405,7 +2405,7 @@ type ForgetUseTextsRequest struct {
 
 func (x *ForgetUseTextsRequest) Reset() {
 	*x = ForgetUseTextsRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2417,7 @@ func (x *ForgetUseTextsRequest) String() string {
 func (*ForgetUseTextsRequest) ProtoMessage() {}
 
 func (x *ForgetUseTextsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2430,7 @@ func (x *ForgetUseTextsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUseTextsRequest.ProtoReflect.Descriptor instead.
 func (*ForgetUseTextsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ForgetUseTextsRequest) GetConversationId() uint64 {
@@ -2462,7 +2462,7 @@ type ForgetUseTextsResponse struct {
 
 func (x *ForgetUseTextsResponse) Reset() {
 	*x = ForgetUseTextsResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2474,7 +2474,7 @@ func (x *ForgetUseTextsResponse) String() string {
 func (*ForgetUseTextsResponse) ProtoMessage() {}
 
 func (x *ForgetUseTextsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2487,7 +2487,7 @@ func (x *ForgetUseTextsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUseTextsResponse.ProtoReflect.Descriptor instead.
 func (*ForgetUseTextsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{36}
 }
 
 type ListUsageRequest struct {
@@ -2500,7 +2500,7 @@ type ListUsageRequest struct {
 
 func (x *ListUsageRequest) Reset() {
 	*x = ListUsageRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2512,7 +2512,7 @@ func (x *ListUsageRequest) String() string {
 func (*ListUsageRequest) ProtoMessage() {}
 
 func (x *ListUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2525,7 +2525,7 @@ func (x *ListUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsageRequest.ProtoReflect.Descriptor instead.
 func (*ListUsageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListUsageRequest) GetCursor() string {
@@ -2553,7 +2553,7 @@ type AuditUsageRequest struct {
 
 func (x *AuditUsageRequest) Reset() {
 	*x = AuditUsageRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2565,7 +2565,7 @@ func (x *AuditUsageRequest) String() string {
 func (*AuditUsageRequest) ProtoMessage() {}
 
 func (x *AuditUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2578,7 +2578,7 @@ func (x *AuditUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditUsageRequest.ProtoReflect.Descriptor instead.
 func (*AuditUsageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AuditUsageRequest) GetUserId() string {
@@ -2612,7 +2612,7 @@ type ListUsageResponse struct {
 
 func (x *ListUsageResponse) Reset() {
 	*x = ListUsageResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2624,7 +2624,7 @@ func (x *ListUsageResponse) String() string {
 func (*ListUsageResponse) ProtoMessage() {}
 
 func (x *ListUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2637,7 +2637,7 @@ func (x *ListUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsageResponse.ProtoReflect.Descriptor instead.
 func (*ListUsageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListUsageResponse) GetUses() []*UseItem {
@@ -2664,7 +2664,7 @@ type UseItem struct {
 
 func (x *UseItem) Reset() {
 	*x = UseItem{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2676,7 +2676,7 @@ func (x *UseItem) String() string {
 func (*UseItem) ProtoMessage() {}
 
 func (x *UseItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2689,7 +2689,7 @@ func (x *UseItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseItem.ProtoReflect.Descriptor instead.
 func (*UseItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UseItem) GetUse() *AssistantUse {
@@ -2720,7 +2720,7 @@ type AdmitQuestionRequest struct {
 
 func (x *AdmitQuestionRequest) Reset() {
 	*x = AdmitQuestionRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2732,7 +2732,7 @@ func (x *AdmitQuestionRequest) String() string {
 func (*AdmitQuestionRequest) ProtoMessage() {}
 
 func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2745,7 +2745,7 @@ func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionRequest.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AdmitQuestionRequest) GetAssistant() string {
@@ -2802,7 +2802,7 @@ type AdmitQuestionResponse struct {
 
 func (x *AdmitQuestionResponse) Reset() {
 	*x = AdmitQuestionResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2814,7 +2814,7 @@ func (x *AdmitQuestionResponse) String() string {
 func (*AdmitQuestionResponse) ProtoMessage() {}
 
 func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2827,7 +2827,7 @@ func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionResponse.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AdmitQuestionResponse) GetRefusal() Generated_Ending {
@@ -2869,7 +2869,7 @@ type RecordOutcomeRequest struct {
 
 func (x *RecordOutcomeRequest) Reset() {
 	*x = RecordOutcomeRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2881,7 +2881,7 @@ func (x *RecordOutcomeRequest) String() string {
 func (*RecordOutcomeRequest) ProtoMessage() {}
 
 func (x *RecordOutcomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2894,7 +2894,7 @@ func (x *RecordOutcomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordOutcomeRequest.ProtoReflect.Descriptor instead.
 func (*RecordOutcomeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RecordOutcomeRequest) GetUse() uint64 {
@@ -2926,7 +2926,7 @@ type RecordOutcomeResponse struct {
 
 func (x *RecordOutcomeResponse) Reset() {
 	*x = RecordOutcomeResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2938,7 +2938,7 @@ func (x *RecordOutcomeResponse) String() string {
 func (*RecordOutcomeResponse) ProtoMessage() {}
 
 func (x *RecordOutcomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2951,7 +2951,7 @@ func (x *RecordOutcomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordOutcomeResponse.ProtoReflect.Descriptor instead.
 func (*RecordOutcomeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{44}
 }
 
 type IsQuestionOpenRequest struct {
@@ -2963,7 +2963,7 @@ type IsQuestionOpenRequest struct {
 
 func (x *IsQuestionOpenRequest) Reset() {
 	*x = IsQuestionOpenRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2975,7 +2975,7 @@ func (x *IsQuestionOpenRequest) String() string {
 func (*IsQuestionOpenRequest) ProtoMessage() {}
 
 func (x *IsQuestionOpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2988,7 +2988,7 @@ func (x *IsQuestionOpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsQuestionOpenRequest.ProtoReflect.Descriptor instead.
 func (*IsQuestionOpenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *IsQuestionOpenRequest) GetUse() uint64 {
@@ -3007,7 +3007,7 @@ type IsQuestionOpenResponse struct {
 
 func (x *IsQuestionOpenResponse) Reset() {
 	*x = IsQuestionOpenResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3019,7 +3019,7 @@ func (x *IsQuestionOpenResponse) String() string {
 func (*IsQuestionOpenResponse) ProtoMessage() {}
 
 func (x *IsQuestionOpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3032,7 +3032,7 @@ func (x *IsQuestionOpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsQuestionOpenResponse.ProtoReflect.Descriptor instead.
 func (*IsQuestionOpenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *IsQuestionOpenResponse) GetYes() bool {
@@ -3059,7 +3059,7 @@ type ReadPassagesRequest struct {
 
 func (x *ReadPassagesRequest) Reset() {
 	*x = ReadPassagesRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3071,7 +3071,7 @@ func (x *ReadPassagesRequest) String() string {
 func (*ReadPassagesRequest) ProtoMessage() {}
 
 func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3084,7 +3084,7 @@ func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesRequest.ProtoReflect.Descriptor instead.
 func (*ReadPassagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReadPassagesRequest) GetConversationId() uint64 {
@@ -3164,7 +3164,7 @@ type ReadPassagesResponse struct {
 
 func (x *ReadPassagesResponse) Reset() {
 	*x = ReadPassagesResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3176,7 +3176,7 @@ func (x *ReadPassagesResponse) String() string {
 func (*ReadPassagesResponse) ProtoMessage() {}
 
 func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3189,7 +3189,7 @@ func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesResponse.ProtoReflect.Descriptor instead.
 func (*ReadPassagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReadPassagesResponse) GetName() string {
@@ -3253,7 +3253,7 @@ type Passage struct {
 
 func (x *Passage) Reset() {
 	*x = Passage{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3265,7 +3265,7 @@ func (x *Passage) String() string {
 func (*Passage) ProtoMessage() {}
 
 func (x *Passage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3278,7 +3278,7 @@ func (x *Passage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Passage.ProtoReflect.Descriptor instead.
 func (*Passage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Passage) GetSeq() uint64 {
@@ -3362,7 +3362,7 @@ type PassageDate struct {
 
 func (x *PassageDate) Reset() {
 	*x = PassageDate{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3374,7 +3374,7 @@ func (x *PassageDate) String() string {
 func (*PassageDate) ProtoMessage() {}
 
 func (x *PassageDate) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3387,7 +3387,7 @@ func (x *PassageDate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PassageDate.ProtoReflect.Descriptor instead.
 func (*PassageDate) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PassageDate) GetStartsAt() int64 {
@@ -3421,7 +3421,7 @@ type AllowsShowingRequest struct {
 
 func (x *AllowsShowingRequest) Reset() {
 	*x = AllowsShowingRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3433,7 +3433,7 @@ func (x *AllowsShowingRequest) String() string {
 func (*AllowsShowingRequest) ProtoMessage() {}
 
 func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3446,7 +3446,7 @@ func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingRequest.ProtoReflect.Descriptor instead.
 func (*AllowsShowingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *AllowsShowingRequest) GetUserId() string {
@@ -3473,7 +3473,7 @@ type AllowsShowingResponse struct {
 
 func (x *AllowsShowingResponse) Reset() {
 	*x = AllowsShowingResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3485,7 @@ func (x *AllowsShowingResponse) String() string {
 func (*AllowsShowingResponse) ProtoMessage() {}
 
 func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3498,7 @@ func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingResponse.ProtoReflect.Descriptor instead.
 func (*AllowsShowingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AllowsShowingResponse) GetYes() bool {
@@ -3525,7 +3525,7 @@ type AssistantHistoryRequest struct {
 
 func (x *AssistantHistoryRequest) Reset() {
 	*x = AssistantHistoryRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3537,7 +3537,7 @@ func (x *AssistantHistoryRequest) String() string {
 func (*AssistantHistoryRequest) ProtoMessage() {}
 
 func (x *AssistantHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3550,7 +3550,7 @@ func (x *AssistantHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantHistoryRequest.ProtoReflect.Descriptor instead.
 func (*AssistantHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *AssistantHistoryRequest) GetConversationId() uint64 {
@@ -3582,7 +3582,7 @@ type AssistantHistoryResponse struct {
 
 func (x *AssistantHistoryResponse) Reset() {
 	*x = AssistantHistoryResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3594,7 +3594,7 @@ func (x *AssistantHistoryResponse) String() string {
 func (*AssistantHistoryResponse) ProtoMessage() {}
 
 func (x *AssistantHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3607,7 +3607,7 @@ func (x *AssistantHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantHistoryResponse.ProtoReflect.Descriptor instead.
 func (*AssistantHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *AssistantHistoryResponse) GetQuestion() string {
@@ -3672,7 +3672,7 @@ type HistoryTurn struct {
 
 func (x *HistoryTurn) Reset() {
 	*x = HistoryTurn{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3684,7 +3684,7 @@ func (x *HistoryTurn) String() string {
 func (*HistoryTurn) ProtoMessage() {}
 
 func (x *HistoryTurn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3697,7 +3697,7 @@ func (x *HistoryTurn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryTurn.ProtoReflect.Descriptor instead.
 func (*HistoryTurn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *HistoryTurn) GetQuestion() string {
@@ -3744,7 +3744,7 @@ type WaitingAnswersRequest struct {
 
 func (x *WaitingAnswersRequest) Reset() {
 	*x = WaitingAnswersRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3756,7 +3756,7 @@ func (x *WaitingAnswersRequest) String() string {
 func (*WaitingAnswersRequest) ProtoMessage() {}
 
 func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3769,7 +3769,7 @@ func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersRequest.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *WaitingAnswersRequest) GetConversationId() uint64 {
@@ -3788,7 +3788,7 @@ type WaitingAnswersResponse struct {
 
 func (x *WaitingAnswersResponse) Reset() {
 	*x = WaitingAnswersResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3800,7 +3800,7 @@ func (x *WaitingAnswersResponse) String() string {
 func (*WaitingAnswersResponse) ProtoMessage() {}
 
 func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3813,7 +3813,7 @@ func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersResponse.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *WaitingAnswersResponse) GetQuestions() []uint64 {
@@ -3833,7 +3833,7 @@ type AnswerEndingRequest struct {
 
 func (x *AnswerEndingRequest) Reset() {
 	*x = AnswerEndingRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3845,7 +3845,7 @@ func (x *AnswerEndingRequest) String() string {
 func (*AnswerEndingRequest) ProtoMessage() {}
 
 func (x *AnswerEndingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3858,7 +3858,7 @@ func (x *AnswerEndingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEndingRequest.ProtoReflect.Descriptor instead.
 func (*AnswerEndingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *AnswerEndingRequest) GetConversationId() uint64 {
@@ -3884,7 +3884,7 @@ type AnswerEndingResponse struct {
 
 func (x *AnswerEndingResponse) Reset() {
 	*x = AnswerEndingResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3896,7 +3896,7 @@ func (x *AnswerEndingResponse) String() string {
 func (*AnswerEndingResponse) ProtoMessage() {}
 
 func (x *AnswerEndingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3909,7 +3909,7 @@ func (x *AnswerEndingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEndingResponse.ProtoReflect.Descriptor instead.
 func (*AnswerEndingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *AnswerEndingResponse) GetEnding() Generated_Ending {
@@ -3929,7 +3929,7 @@ type BeginAnswerRequest struct {
 
 func (x *BeginAnswerRequest) Reset() {
 	*x = BeginAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3941,7 +3941,7 @@ func (x *BeginAnswerRequest) String() string {
 func (*BeginAnswerRequest) ProtoMessage() {}
 
 func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3954,7 +3954,7 @@ func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerRequest.ProtoReflect.Descriptor instead.
 func (*BeginAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *BeginAnswerRequest) GetConversationId() uint64 {
@@ -3984,7 +3984,7 @@ type BeginAnswerResponse struct {
 
 func (x *BeginAnswerResponse) Reset() {
 	*x = BeginAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3996,7 +3996,7 @@ func (x *BeginAnswerResponse) String() string {
 func (*BeginAnswerResponse) ProtoMessage() {}
 
 func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4009,7 +4009,7 @@ func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerResponse.ProtoReflect.Descriptor instead.
 func (*BeginAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *BeginAnswerResponse) GetAttempt() uint32 {
@@ -4063,7 +4063,7 @@ type WriteAnswerRequest struct {
 
 func (x *WriteAnswerRequest) Reset() {
 	*x = WriteAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4075,7 +4075,7 @@ func (x *WriteAnswerRequest) String() string {
 func (*WriteAnswerRequest) ProtoMessage() {}
 
 func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4088,7 +4088,7 @@ func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerRequest.ProtoReflect.Descriptor instead.
 func (*WriteAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *WriteAnswerRequest) GetConversationId() uint64 {
@@ -4156,7 +4156,7 @@ type WriteAnswerResponse struct {
 
 func (x *WriteAnswerResponse) Reset() {
 	*x = WriteAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4168,7 +4168,7 @@ func (x *WriteAnswerResponse) String() string {
 func (*WriteAnswerResponse) ProtoMessage() {}
 
 func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4181,7 +4181,7 @@ func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerResponse.ProtoReflect.Descriptor instead.
 func (*WriteAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *WriteAnswerResponse) GetOver() bool {
@@ -4200,7 +4200,7 @@ type AbortAnswerRequest struct {
 
 func (x *AbortAnswerRequest) Reset() {
 	*x = AbortAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4212,7 +4212,7 @@ func (x *AbortAnswerRequest) String() string {
 func (*AbortAnswerRequest) ProtoMessage() {}
 
 func (x *AbortAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4225,7 +4225,7 @@ func (x *AbortAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortAnswerRequest.ProtoReflect.Descriptor instead.
 func (*AbortAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *AbortAnswerRequest) GetQuestion() uint64 {
@@ -4243,7 +4243,7 @@ type AbortAnswerResponse struct {
 
 func (x *AbortAnswerResponse) Reset() {
 	*x = AbortAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4255,7 +4255,7 @@ func (x *AbortAnswerResponse) String() string {
 func (*AbortAnswerResponse) ProtoMessage() {}
 
 func (x *AbortAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4268,7 +4268,7 @@ func (x *AbortAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortAnswerResponse.ProtoReflect.Descriptor instead.
 func (*AbortAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{65}
 }
 
 type ForgetAnswersRequest struct {
@@ -4281,7 +4281,7 @@ type ForgetAnswersRequest struct {
 
 func (x *ForgetAnswersRequest) Reset() {
 	*x = ForgetAnswersRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4293,7 +4293,7 @@ func (x *ForgetAnswersRequest) String() string {
 func (*ForgetAnswersRequest) ProtoMessage() {}
 
 func (x *ForgetAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4306,7 +4306,7 @@ func (x *ForgetAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetAnswersRequest.ProtoReflect.Descriptor instead.
 func (*ForgetAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ForgetAnswersRequest) GetMember() uint32 {
@@ -4331,7 +4331,7 @@ type ForgetAnswersResponse struct {
 
 func (x *ForgetAnswersResponse) Reset() {
 	*x = ForgetAnswersResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4343,7 +4343,7 @@ func (x *ForgetAnswersResponse) String() string {
 func (*ForgetAnswersResponse) ProtoMessage() {}
 
 func (x *ForgetAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4356,7 +4356,7 @@ func (x *ForgetAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetAnswersResponse.ProtoReflect.Descriptor instead.
 func (*ForgetAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{67}
 }
 
 type RetryStalledRequest struct {
@@ -4368,7 +4368,7 @@ type RetryStalledRequest struct {
 
 func (x *RetryStalledRequest) Reset() {
 	*x = RetryStalledRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[68]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4380,7 +4380,7 @@ func (x *RetryStalledRequest) String() string {
 func (*RetryStalledRequest) ProtoMessage() {}
 
 func (x *RetryStalledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[68]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4393,7 +4393,7 @@ func (x *RetryStalledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryStalledRequest.ProtoReflect.Descriptor instead.
 func (*RetryStalledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RetryStalledRequest) GetQuestion() uint64 {
@@ -4411,7 +4411,7 @@ type RetryStalledResponse struct {
 
 func (x *RetryStalledResponse) Reset() {
 	*x = RetryStalledResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[69]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4423,7 +4423,7 @@ func (x *RetryStalledResponse) String() string {
 func (*RetryStalledResponse) ProtoMessage() {}
 
 func (x *RetryStalledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[69]
+	mi := &file_actors_feature_automation_assistants_assistants_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4436,14 +4436,14 @@ func (x *RetryStalledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryStalledResponse.ProtoReflect.Descriptor instead.
 func (*RetryStalledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP(), []int{69}
 }
 
-var File_actors_feature_assistants_assistants_proto protoreflect.FileDescriptor
+var File_actors_feature_automation_assistants_assistants_proto protoreflect.FileDescriptor
 
-const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
+const file_actors_feature_automation_assistants_assistants_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/assistants/assistants.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x17\n" +
+	"5actors/feature/automation/assistants/assistants.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x17\n" +
 	"\x15ListAssistantsRequest\"\xdc\x01\n" +
 	"\x16ListAssistantsResponse\x126\n" +
 	"\n" +
@@ -4797,20 +4797,20 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_assistants_assistants_proto_rawDescOnce sync.Once
-	file_actors_feature_assistants_assistants_proto_rawDescData []byte
+	file_actors_feature_automation_assistants_assistants_proto_rawDescOnce sync.Once
+	file_actors_feature_automation_assistants_assistants_proto_rawDescData []byte
 )
 
-func file_actors_feature_assistants_assistants_proto_rawDescGZIP() []byte {
-	file_actors_feature_assistants_assistants_proto_rawDescOnce.Do(func() {
-		file_actors_feature_assistants_assistants_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_assistants_assistants_proto_rawDesc), len(file_actors_feature_assistants_assistants_proto_rawDesc)))
+func file_actors_feature_automation_assistants_assistants_proto_rawDescGZIP() []byte {
+	file_actors_feature_automation_assistants_assistants_proto_rawDescOnce.Do(func() {
+		file_actors_feature_automation_assistants_assistants_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_automation_assistants_assistants_proto_rawDesc), len(file_actors_feature_automation_assistants_assistants_proto_rawDesc)))
 	})
-	return file_actors_feature_assistants_assistants_proto_rawDescData
+	return file_actors_feature_automation_assistants_assistants_proto_rawDescData
 }
 
-var file_actors_feature_assistants_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
-var file_actors_feature_assistants_assistants_proto_goTypes = []any{
+var file_actors_feature_automation_assistants_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_automation_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
+var file_actors_feature_automation_assistants_assistants_proto_goTypes = []any{
 	(Grant_Scope)(0),                 // 0: kith.v1.Grant.Scope
 	(AnswerReceipt_Field)(0),         // 1: kith.v1.AnswerReceipt.Field
 	(*ListAssistantsRequest)(nil),    // 2: kith.v1.ListAssistantsRequest
@@ -4885,7 +4885,7 @@ var file_actors_feature_assistants_assistants_proto_goTypes = []any{
 	(*RetryStalledResponse)(nil),     // 71: kith.v1.RetryStalledResponse
 	(Generated_Ending)(0),            // 72: kith.v1.Generated.Ending
 }
-var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
+var file_actors_feature_automation_assistants_assistants_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListAssistantsResponse.assistants:type_name -> kith.v1.AssistantItem
 	0,  // 1: kith.v1.AssistantItem.scopes:type_name -> kith.v1.Grant.Scope
 	7,  // 2: kith.v1.OpenAnswersResponse.answers:type_name -> kith.v1.OpenAnswerItem
@@ -4977,29 +4977,29 @@ var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	0,  // [0:32] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_assistants_assistants_proto_init() }
-func file_actors_feature_assistants_assistants_proto_init() {
-	if File_actors_feature_assistants_assistants_proto != nil {
+func init() { file_actors_feature_automation_assistants_assistants_proto_init() }
+func file_actors_feature_automation_assistants_assistants_proto_init() {
+	if File_actors_feature_automation_assistants_assistants_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_assistants_assistants_proto_rawDesc), len(file_actors_feature_assistants_assistants_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automation_assistants_assistants_proto_rawDesc), len(file_actors_feature_automation_assistants_assistants_proto_rawDesc)),
 			NumEnums:      2,
 			NumMessages:   70,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_assistants_assistants_proto_goTypes,
-		DependencyIndexes: file_actors_feature_assistants_assistants_proto_depIdxs,
-		EnumInfos:         file_actors_feature_assistants_assistants_proto_enumTypes,
-		MessageInfos:      file_actors_feature_assistants_assistants_proto_msgTypes,
+		GoTypes:           file_actors_feature_automation_assistants_assistants_proto_goTypes,
+		DependencyIndexes: file_actors_feature_automation_assistants_assistants_proto_depIdxs,
+		EnumInfos:         file_actors_feature_automation_assistants_assistants_proto_enumTypes,
+		MessageInfos:      file_actors_feature_automation_assistants_assistants_proto_msgTypes,
 	}.Build()
-	File_actors_feature_assistants_assistants_proto = out.File
-	file_actors_feature_assistants_assistants_proto_goTypes = nil
-	file_actors_feature_assistants_assistants_proto_depIdxs = nil
+	File_actors_feature_automation_assistants_assistants_proto = out.File
+	file_actors_feature_automation_assistants_assistants_proto_goTypes = nil
+	file_actors_feature_automation_assistants_assistants_proto_depIdxs = nil
 }

@@ -418,7 +418,7 @@ var File_actors_conversation_audit_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\n" +
-	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x89\a\n" +
+	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x89\a\n" +
 	"\rAdminLogEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.AdminLogEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
@@ -525,7 +525,7 @@ func file_actors_conversation_audit_proto_init() {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/audit/audit_log.proto
+// source: actors/feature/moderation/audit/audit_log.proto
 
 package pb
 
@@ -60,11 +60,11 @@ func (x AuditEntry_ActorType) String() string {
 }
 
 func (AuditEntry_ActorType) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_audit_audit_log_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_moderation_audit_audit_log_proto_enumTypes[0].Descriptor()
 }
 
 func (AuditEntry_ActorType) Type() protoreflect.EnumType {
-	return &file_actors_feature_audit_audit_log_proto_enumTypes[0]
+	return &file_actors_feature_moderation_audit_audit_log_proto_enumTypes[0]
 }
 
 func (x AuditEntry_ActorType) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x AuditEntry_ActorType) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AuditEntry_ActorType.Descriptor instead.
 func (AuditEntry_ActorType) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{22, 0}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{22, 0}
 }
 
 type ListAuditRequest struct {
@@ -88,7 +88,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -100,7 +100,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -113,7 +113,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ListAuditRequest) GetCursor() string {
@@ -154,7 +154,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -166,7 +166,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -179,7 +179,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListAuditResponse) GetItems() []*ListAuditResponse_Item {
@@ -204,7 +204,7 @@ type MyAuditRequest struct {
 
 func (x *MyAuditRequest) Reset() {
 	*x = MyAuditRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -216,7 +216,7 @@ func (x *MyAuditRequest) String() string {
 func (*MyAuditRequest) ProtoMessage() {}
 
 func (x *MyAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -229,7 +229,7 @@ func (x *MyAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MyAuditRequest.ProtoReflect.Descriptor instead.
 func (*MyAuditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{2}
 }
 
 type MyAuditResponse struct {
@@ -241,7 +241,7 @@ type MyAuditResponse struct {
 
 func (x *MyAuditResponse) Reset() {
 	*x = MyAuditResponse{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -253,7 +253,7 @@ func (x *MyAuditResponse) String() string {
 func (*MyAuditResponse) ProtoMessage() {}
 
 func (x *MyAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -266,7 +266,7 @@ func (x *MyAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MyAuditResponse.ProtoReflect.Descriptor instead.
 func (*MyAuditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MyAuditResponse) GetEntries() []*AuditEntry {
@@ -284,7 +284,7 @@ type AuditCheckpointRequest struct {
 
 func (x *AuditCheckpointRequest) Reset() {
 	*x = AuditCheckpointRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -296,7 +296,7 @@ func (x *AuditCheckpointRequest) String() string {
 func (*AuditCheckpointRequest) ProtoMessage() {}
 
 func (x *AuditCheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -309,7 +309,7 @@ func (x *AuditCheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditCheckpointRequest.ProtoReflect.Descriptor instead.
 func (*AuditCheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{4}
 }
 
 type AuditCheckpointResponse struct {
@@ -323,7 +323,7 @@ type AuditCheckpointResponse struct {
 
 func (x *AuditCheckpointResponse) Reset() {
 	*x = AuditCheckpointResponse{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -335,7 +335,7 @@ func (x *AuditCheckpointResponse) String() string {
 func (*AuditCheckpointResponse) ProtoMessage() {}
 
 func (x *AuditCheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -348,7 +348,7 @@ func (x *AuditCheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditCheckpointResponse.ProtoReflect.Descriptor instead.
 func (*AuditCheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *AuditCheckpointResponse) GetCheckpoint() string {
@@ -382,7 +382,7 @@ type AppendAuditRequest struct {
 
 func (x *AppendAuditRequest) Reset() {
 	*x = AppendAuditRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -394,7 +394,7 @@ func (x *AppendAuditRequest) String() string {
 func (*AppendAuditRequest) ProtoMessage() {}
 
 func (x *AppendAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -407,7 +407,7 @@ func (x *AppendAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendAuditRequest.ProtoReflect.Descriptor instead.
 func (*AppendAuditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AppendAuditRequest) GetLog() uint64 {
@@ -432,7 +432,7 @@ type AppendAuditResponse struct {
 
 func (x *AppendAuditResponse) Reset() {
 	*x = AppendAuditResponse{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -444,7 +444,7 @@ func (x *AppendAuditResponse) String() string {
 func (*AppendAuditResponse) ProtoMessage() {}
 
 func (x *AppendAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -457,7 +457,7 @@ func (x *AppendAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendAuditResponse.ProtoReflect.Descriptor instead.
 func (*AppendAuditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{7}
 }
 
 type PublishAuditRequest struct {
@@ -468,7 +468,7 @@ type PublishAuditRequest struct {
 
 func (x *PublishAuditRequest) Reset() {
 	*x = PublishAuditRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -480,7 +480,7 @@ func (x *PublishAuditRequest) String() string {
 func (*PublishAuditRequest) ProtoMessage() {}
 
 func (x *PublishAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -493,7 +493,7 @@ func (x *PublishAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishAuditRequest.ProtoReflect.Descriptor instead.
 func (*PublishAuditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{8}
 }
 
 type PublishAuditResponse struct {
@@ -504,7 +504,7 @@ type PublishAuditResponse struct {
 
 func (x *PublishAuditResponse) Reset() {
 	*x = PublishAuditResponse{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -516,7 +516,7 @@ func (x *PublishAuditResponse) String() string {
 func (*PublishAuditResponse) ProtoMessage() {}
 
 func (x *PublishAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -529,7 +529,7 @@ func (x *PublishAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishAuditResponse.ProtoReflect.Descriptor instead.
 func (*PublishAuditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{9}
 }
 
 type ExpireAuditRequest struct {
@@ -540,7 +540,7 @@ type ExpireAuditRequest struct {
 
 func (x *ExpireAuditRequest) Reset() {
 	*x = ExpireAuditRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -552,7 +552,7 @@ func (x *ExpireAuditRequest) String() string {
 func (*ExpireAuditRequest) ProtoMessage() {}
 
 func (x *ExpireAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -565,7 +565,7 @@ func (x *ExpireAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireAuditRequest.ProtoReflect.Descriptor instead.
 func (*ExpireAuditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{10}
 }
 
 type ExpireAuditResponse struct {
@@ -576,7 +576,7 @@ type ExpireAuditResponse struct {
 
 func (x *ExpireAuditResponse) Reset() {
 	*x = ExpireAuditResponse{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +588,7 @@ func (x *ExpireAuditResponse) String() string {
 func (*ExpireAuditResponse) ProtoMessage() {}
 
 func (x *ExpireAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +601,7 @@ func (x *ExpireAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireAuditResponse.ProtoReflect.Descriptor instead.
 func (*ExpireAuditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{11}
 }
 
 type AuditPageRequest struct {
@@ -614,7 +614,7 @@ type AuditPageRequest struct {
 
 func (x *AuditPageRequest) Reset() {
 	*x = AuditPageRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -626,7 +626,7 @@ func (x *AuditPageRequest) String() string {
 func (*AuditPageRequest) ProtoMessage() {}
 
 func (x *AuditPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -639,7 +639,7 @@ func (x *AuditPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditPageRequest.ProtoReflect.Descriptor instead.
 func (*AuditPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AuditPageRequest) GetLog() uint64 {
@@ -666,7 +666,7 @@ type AuditAboutCallerRequest struct {
 
 func (x *AuditAboutCallerRequest) Reset() {
 	*x = AuditAboutCallerRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -678,7 +678,7 @@ func (x *AuditAboutCallerRequest) String() string {
 func (*AuditAboutCallerRequest) ProtoMessage() {}
 
 func (x *AuditAboutCallerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -691,7 +691,7 @@ func (x *AuditAboutCallerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditAboutCallerRequest.ProtoReflect.Descriptor instead.
 func (*AuditAboutCallerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AuditAboutCallerRequest) GetLog() uint64 {
@@ -717,7 +717,7 @@ type SignAuditRequest struct {
 
 func (x *SignAuditRequest) Reset() {
 	*x = SignAuditRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +729,7 @@ func (x *SignAuditRequest) String() string {
 func (*SignAuditRequest) ProtoMessage() {}
 
 func (x *SignAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +742,7 @@ func (x *SignAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignAuditRequest.ProtoReflect.Descriptor instead.
 func (*SignAuditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SignAuditRequest) GetLog() uint64 {
@@ -762,7 +762,7 @@ type ReadAuditRequest struct {
 
 func (x *ReadAuditRequest) Reset() {
 	*x = ReadAuditRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +774,7 @@ func (x *ReadAuditRequest) String() string {
 func (*ReadAuditRequest) ProtoMessage() {}
 
 func (x *ReadAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +787,7 @@ func (x *ReadAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadAuditRequest.ProtoReflect.Descriptor instead.
 func (*ReadAuditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReadAuditRequest) GetLog() uint64 {
@@ -815,7 +815,7 @@ type ReadAuditResponse struct {
 
 func (x *ReadAuditResponse) Reset() {
 	*x = ReadAuditResponse{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +827,7 @@ func (x *ReadAuditResponse) String() string {
 func (*ReadAuditResponse) ProtoMessage() {}
 
 func (x *ReadAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +840,7 @@ func (x *ReadAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadAuditResponse.ProtoReflect.Descriptor instead.
 func (*ReadAuditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReadAuditResponse) GetHead() *AuditHead {
@@ -873,7 +873,7 @@ type IdentifyAuditUserRequest struct {
 
 func (x *IdentifyAuditUserRequest) Reset() {
 	*x = IdentifyAuditUserRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +885,7 @@ func (x *IdentifyAuditUserRequest) String() string {
 func (*IdentifyAuditUserRequest) ProtoMessage() {}
 
 func (x *IdentifyAuditUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +898,7 @@ func (x *IdentifyAuditUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyAuditUserRequest.ProtoReflect.Descriptor instead.
 func (*IdentifyAuditUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *IdentifyAuditUserRequest) GetUser() uint64 {
@@ -918,7 +918,7 @@ type IdentifyAuditUserResponse struct {
 
 func (x *IdentifyAuditUserResponse) Reset() {
 	*x = IdentifyAuditUserResponse{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -930,7 +930,7 @@ func (x *IdentifyAuditUserResponse) String() string {
 func (*IdentifyAuditUserResponse) ProtoMessage() {}
 
 func (x *IdentifyAuditUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -943,7 +943,7 @@ func (x *IdentifyAuditUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyAuditUserResponse.ProtoReflect.Descriptor instead.
 func (*IdentifyAuditUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *IdentifyAuditUserResponse) GetUserId() string {
@@ -969,7 +969,7 @@ type AuditCaseStateRequest struct {
 
 func (x *AuditCaseStateRequest) Reset() {
 	*x = AuditCaseStateRequest{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +981,7 @@ func (x *AuditCaseStateRequest) String() string {
 func (*AuditCaseStateRequest) ProtoMessage() {}
 
 func (x *AuditCaseStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +994,7 @@ func (x *AuditCaseStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditCaseStateRequest.ProtoReflect.Descriptor instead.
 func (*AuditCaseStateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AuditCaseStateRequest) GetCaseId() uint64 {
@@ -1013,7 +1013,7 @@ type AuditCaseStateResponse struct {
 
 func (x *AuditCaseStateResponse) Reset() {
 	*x = AuditCaseStateResponse{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1025,7 @@ func (x *AuditCaseStateResponse) String() string {
 func (*AuditCaseStateResponse) ProtoMessage() {}
 
 func (x *AuditCaseStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1038,7 @@ func (x *AuditCaseStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditCaseStateResponse.ProtoReflect.Descriptor instead.
 func (*AuditCaseStateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AuditCaseStateResponse) GetClosed() bool {
@@ -1059,7 +1059,7 @@ type AuditCheckpointSigned struct {
 
 func (x *AuditCheckpointSigned) Reset() {
 	*x = AuditCheckpointSigned{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1071,7 @@ func (x *AuditCheckpointSigned) String() string {
 func (*AuditCheckpointSigned) ProtoMessage() {}
 
 func (x *AuditCheckpointSigned) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1084,7 @@ func (x *AuditCheckpointSigned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditCheckpointSigned.ProtoReflect.Descriptor instead.
 func (*AuditCheckpointSigned) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AuditCheckpointSigned) GetCheckpoint() string {
@@ -1124,7 +1124,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1136,7 +1136,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1149,7 +1149,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AuditEntry) GetIndex() uint64 {
@@ -1253,7 +1253,7 @@ type AuditHash struct {
 
 func (x *AuditHash) Reset() {
 	*x = AuditHash{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1265,7 +1265,7 @@ func (x *AuditHash) String() string {
 func (*AuditHash) ProtoMessage() {}
 
 func (x *AuditHash) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1278,7 +1278,7 @@ func (x *AuditHash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditHash.ProtoReflect.Descriptor instead.
 func (*AuditHash) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AuditHash) GetHash() []byte {
@@ -1297,7 +1297,7 @@ type AuditSubject struct {
 
 func (x *AuditSubject) Reset() {
 	*x = AuditSubject{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1309,7 +1309,7 @@ func (x *AuditSubject) String() string {
 func (*AuditSubject) ProtoMessage() {}
 
 func (x *AuditSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1322,7 +1322,7 @@ func (x *AuditSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditSubject.ProtoReflect.Descriptor instead.
 func (*AuditSubject) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{24}
 }
 
 // AuditHead is the state of an audit log.
@@ -1343,7 +1343,7 @@ type AuditHead struct {
 
 func (x *AuditHead) Reset() {
 	*x = AuditHead{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1355,7 +1355,7 @@ func (x *AuditHead) String() string {
 func (*AuditHead) ProtoMessage() {}
 
 func (x *AuditHead) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1368,7 +1368,7 @@ func (x *AuditHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditHead.ProtoReflect.Descriptor instead.
 func (*AuditHead) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AuditHead) GetSize() uint64 {
@@ -1438,7 +1438,7 @@ type ListAuditResponse_Item struct {
 
 func (x *ListAuditResponse_Item) Reset() {
 	*x = ListAuditResponse_Item{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1450,7 +1450,7 @@ func (x *ListAuditResponse_Item) String() string {
 func (*ListAuditResponse_Item) ProtoMessage() {}
 
 func (x *ListAuditResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1463,7 +1463,7 @@ func (x *ListAuditResponse_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse_Item.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{1, 0}
 }
 
 func (x *ListAuditResponse_Item) GetEntry() *AuditEntry {
@@ -1497,7 +1497,7 @@ type ReadAuditResponse_Record struct {
 
 func (x *ReadAuditResponse_Record) Reset() {
 	*x = ReadAuditResponse_Record{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1509,7 @@ func (x *ReadAuditResponse_Record) String() string {
 func (*ReadAuditResponse_Record) ProtoMessage() {}
 
 func (x *ReadAuditResponse_Record) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1522,7 @@ func (x *ReadAuditResponse_Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadAuditResponse_Record.ProtoReflect.Descriptor instead.
 func (*ReadAuditResponse_Record) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{16, 0}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *ReadAuditResponse_Record) GetEntry() *AuditEntry {
@@ -1550,7 +1550,7 @@ type AuditHead_Epoch struct {
 
 func (x *AuditHead_Epoch) Reset() {
 	*x = AuditHead_Epoch{}
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[28]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1562,7 +1562,7 @@ func (x *AuditHead_Epoch) String() string {
 func (*AuditHead_Epoch) ProtoMessage() {}
 
 func (x *AuditHead_Epoch) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_audit_audit_log_proto_msgTypes[28]
+	mi := &file_actors_feature_moderation_audit_audit_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1575,7 +1575,7 @@ func (x *AuditHead_Epoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditHead_Epoch.ProtoReflect.Descriptor instead.
 func (*AuditHead_Epoch) Descriptor() ([]byte, []int) {
-	return file_actors_feature_audit_audit_log_proto_rawDescGZIP(), []int{25, 0}
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP(), []int{25, 0}
 }
 
 func (x *AuditHead_Epoch) GetStartedAt() int64 {
@@ -1592,11 +1592,11 @@ func (x *AuditHead_Epoch) GetFirstIndex() uint64 {
 	return 0
 }
 
-var File_actors_feature_audit_audit_log_proto protoreflect.FileDescriptor
+var File_actors_feature_moderation_audit_audit_log_proto protoreflect.FileDescriptor
 
-const file_actors_feature_audit_audit_log_proto_rawDesc = "" +
+const file_actors_feature_moderation_audit_audit_log_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/audit/audit_log.proto\x12\akith.v1\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"r\n" +
+	"/actors/feature/moderation/audit/audit_log.proto\x12\akith.v1\x1a+actors/feature/moderation/staff/staff.proto\x1a\x17actors/pb/options.proto\"r\n" +
 	"\x10ListAuditRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x17\n" +
@@ -1721,20 +1721,20 @@ const file_actors_feature_audit_audit_log_proto_rawDesc = "" +
 	"\tCaseState\x12\x1e.kith.v1.AuditCaseStateRequest\x1a\x1f.kith.v1.AuditCaseStateResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_audit_audit_log_proto_rawDescOnce sync.Once
-	file_actors_feature_audit_audit_log_proto_rawDescData []byte
+	file_actors_feature_moderation_audit_audit_log_proto_rawDescOnce sync.Once
+	file_actors_feature_moderation_audit_audit_log_proto_rawDescData []byte
 )
 
-func file_actors_feature_audit_audit_log_proto_rawDescGZIP() []byte {
-	file_actors_feature_audit_audit_log_proto_rawDescOnce.Do(func() {
-		file_actors_feature_audit_audit_log_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_audit_audit_log_proto_rawDesc), len(file_actors_feature_audit_audit_log_proto_rawDesc)))
+func file_actors_feature_moderation_audit_audit_log_proto_rawDescGZIP() []byte {
+	file_actors_feature_moderation_audit_audit_log_proto_rawDescOnce.Do(func() {
+		file_actors_feature_moderation_audit_audit_log_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_audit_audit_log_proto_rawDesc), len(file_actors_feature_moderation_audit_audit_log_proto_rawDesc)))
 	})
-	return file_actors_feature_audit_audit_log_proto_rawDescData
+	return file_actors_feature_moderation_audit_audit_log_proto_rawDescData
 }
 
-var file_actors_feature_audit_audit_log_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_audit_audit_log_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
-var file_actors_feature_audit_audit_log_proto_goTypes = []any{
+var file_actors_feature_moderation_audit_audit_log_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_moderation_audit_audit_log_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_actors_feature_moderation_audit_audit_log_proto_goTypes = []any{
 	(AuditEntry_ActorType)(0),         // 0: kith.v1.AuditEntry.ActorType
 	(*ListAuditRequest)(nil),          // 1: kith.v1.ListAuditRequest
 	(*ListAuditResponse)(nil),         // 2: kith.v1.ListAuditResponse
@@ -1767,7 +1767,7 @@ var file_actors_feature_audit_audit_log_proto_goTypes = []any{
 	(*AuditHead_Epoch)(nil),           // 29: kith.v1.AuditHead.Epoch
 	(StaffMember_Role)(0),             // 30: kith.v1.StaffMember.Role
 }
-var file_actors_feature_audit_audit_log_proto_depIdxs = []int32{
+var file_actors_feature_moderation_audit_audit_log_proto_depIdxs = []int32{
 	27, // 0: kith.v1.ListAuditResponse.items:type_name -> kith.v1.ListAuditResponse.Item
 	23, // 1: kith.v1.MyAuditResponse.entries:type_name -> kith.v1.AuditEntry
 	23, // 2: kith.v1.AppendAuditRequest.entry:type_name -> kith.v1.AuditEntry
@@ -1810,29 +1810,29 @@ var file_actors_feature_audit_audit_log_proto_depIdxs = []int32{
 	0,  // [0:11] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_audit_audit_log_proto_init() }
-func file_actors_feature_audit_audit_log_proto_init() {
-	if File_actors_feature_audit_audit_log_proto != nil {
+func init() { file_actors_feature_moderation_audit_audit_log_proto_init() }
+func file_actors_feature_moderation_audit_audit_log_proto_init() {
+	if File_actors_feature_moderation_audit_audit_log_proto != nil {
 		return
 	}
-	file_actors_feature_staff_staff_proto_init()
+	file_actors_feature_moderation_staff_staff_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_audit_audit_log_proto_rawDesc), len(file_actors_feature_audit_audit_log_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_audit_audit_log_proto_rawDesc), len(file_actors_feature_moderation_audit_audit_log_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_audit_audit_log_proto_goTypes,
-		DependencyIndexes: file_actors_feature_audit_audit_log_proto_depIdxs,
-		EnumInfos:         file_actors_feature_audit_audit_log_proto_enumTypes,
-		MessageInfos:      file_actors_feature_audit_audit_log_proto_msgTypes,
+		GoTypes:           file_actors_feature_moderation_audit_audit_log_proto_goTypes,
+		DependencyIndexes: file_actors_feature_moderation_audit_audit_log_proto_depIdxs,
+		EnumInfos:         file_actors_feature_moderation_audit_audit_log_proto_enumTypes,
+		MessageInfos:      file_actors_feature_moderation_audit_audit_log_proto_msgTypes,
 	}.Build()
-	File_actors_feature_audit_audit_log_proto = out.File
-	file_actors_feature_audit_audit_log_proto_goTypes = nil
-	file_actors_feature_audit_audit_log_proto_depIdxs = nil
+	File_actors_feature_moderation_audit_audit_log_proto = out.File
+	file_actors_feature_moderation_audit_audit_log_proto_goTypes = nil
+	file_actors_feature_moderation_audit_audit_log_proto_depIdxs = nil
 }

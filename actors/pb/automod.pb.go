@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/automod/automod.proto
+// source: actors/feature/moderation/automod/automod.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type CheckSpamRequest struct {
 
 func (x *CheckSpamRequest) Reset() {
 	*x = CheckSpamRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *CheckSpamRequest) String() string {
 func (*CheckSpamRequest) ProtoMessage() {}
 
 func (x *CheckSpamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *CheckSpamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckSpamRequest.ProtoReflect.Descriptor instead.
 func (*CheckSpamRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CheckSpamRequest) GetConversationId() uint64 {
@@ -81,7 +81,7 @@ type CheckSpamResponse struct {
 
 func (x *CheckSpamResponse) Reset() {
 	*x = CheckSpamResponse{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -93,7 +93,7 @@ func (x *CheckSpamResponse) String() string {
 func (*CheckSpamResponse) ProtoMessage() {}
 
 func (x *CheckSpamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -106,7 +106,7 @@ func (x *CheckSpamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckSpamResponse.ProtoReflect.Descriptor instead.
 func (*CheckSpamResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{1}
 }
 
 type InspectSpamRequest struct {
@@ -119,7 +119,7 @@ type InspectSpamRequest struct {
 
 func (x *InspectSpamRequest) Reset() {
 	*x = InspectSpamRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -131,7 +131,7 @@ func (x *InspectSpamRequest) String() string {
 func (*InspectSpamRequest) ProtoMessage() {}
 
 func (x *InspectSpamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -144,7 +144,7 @@ func (x *InspectSpamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSpamRequest.ProtoReflect.Descriptor instead.
 func (*InspectSpamRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *InspectSpamRequest) GetConversationId() uint64 {
@@ -172,7 +172,7 @@ type InspectSpamResponse struct {
 
 func (x *InspectSpamResponse) Reset() {
 	*x = InspectSpamResponse{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -184,7 +184,7 @@ func (x *InspectSpamResponse) String() string {
 func (*InspectSpamResponse) ProtoMessage() {}
 
 func (x *InspectSpamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -197,7 +197,7 @@ func (x *InspectSpamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSpamResponse.ProtoReflect.Descriptor instead.
 func (*InspectSpamResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *InspectSpamResponse) GetTextHash() uint64 {
@@ -230,7 +230,7 @@ type IsStrangerRequest struct {
 
 func (x *IsStrangerRequest) Reset() {
 	*x = IsStrangerRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -242,7 +242,7 @@ func (x *IsStrangerRequest) String() string {
 func (*IsStrangerRequest) ProtoMessage() {}
 
 func (x *IsStrangerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -255,7 +255,7 @@ func (x *IsStrangerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsStrangerRequest.ProtoReflect.Descriptor instead.
 func (*IsStrangerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *IsStrangerRequest) GetUserId() string {
@@ -275,7 +275,7 @@ type IsOpenPlaceRequest struct {
 
 func (x *IsOpenPlaceRequest) Reset() {
 	*x = IsOpenPlaceRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -287,7 +287,7 @@ func (x *IsOpenPlaceRequest) String() string {
 func (*IsOpenPlaceRequest) ProtoMessage() {}
 
 func (x *IsOpenPlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -300,7 +300,7 @@ func (x *IsOpenPlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsOpenPlaceRequest.ProtoReflect.Descriptor instead.
 func (*IsOpenPlaceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *IsOpenPlaceRequest) GetConversationId() uint64 {
@@ -326,7 +326,7 @@ type MatchSpamRequest struct {
 
 func (x *MatchSpamRequest) Reset() {
 	*x = MatchSpamRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -338,7 +338,7 @@ func (x *MatchSpamRequest) String() string {
 func (*MatchSpamRequest) ProtoMessage() {}
 
 func (x *MatchSpamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -351,7 +351,7 @@ func (x *MatchSpamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchSpamRequest.ProtoReflect.Descriptor instead.
 func (*MatchSpamRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MatchSpamRequest) GetFingerprint() *SpamFingerprint {
@@ -370,7 +370,7 @@ type AutomodAnswer struct {
 
 func (x *AutomodAnswer) Reset() {
 	*x = AutomodAnswer{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +382,7 @@ func (x *AutomodAnswer) String() string {
 func (*AutomodAnswer) ProtoMessage() {}
 
 func (x *AutomodAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +395,7 @@ func (x *AutomodAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutomodAnswer.ProtoReflect.Descriptor instead.
 func (*AutomodAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *AutomodAnswer) GetYes() bool {
@@ -415,7 +415,7 @@ type SetSpamSamplesRequest struct {
 
 func (x *SetSpamSamplesRequest) Reset() {
 	*x = SetSpamSamplesRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +427,7 @@ func (x *SetSpamSamplesRequest) String() string {
 func (*SetSpamSamplesRequest) ProtoMessage() {}
 
 func (x *SetSpamSamplesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +440,7 @@ func (x *SetSpamSamplesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSpamSamplesRequest.ProtoReflect.Descriptor instead.
 func (*SetSpamSamplesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetSpamSamplesRequest) GetCaseId() uint64 {
@@ -465,7 +465,7 @@ type SetSpamSamplesResponse struct {
 
 func (x *SetSpamSamplesResponse) Reset() {
 	*x = SetSpamSamplesResponse{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -477,7 +477,7 @@ func (x *SetSpamSamplesResponse) String() string {
 func (*SetSpamSamplesResponse) ProtoMessage() {}
 
 func (x *SetSpamSamplesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -490,7 +490,7 @@ func (x *SetSpamSamplesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSpamSamplesResponse.ProtoReflect.Descriptor instead.
 func (*SetSpamSamplesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{9}
 }
 
 type SuspectSpamRequest struct {
@@ -503,7 +503,7 @@ type SuspectSpamRequest struct {
 
 func (x *SuspectSpamRequest) Reset() {
 	*x = SuspectSpamRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -515,7 +515,7 @@ func (x *SuspectSpamRequest) String() string {
 func (*SuspectSpamRequest) ProtoMessage() {}
 
 func (x *SuspectSpamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -528,7 +528,7 @@ func (x *SuspectSpamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspectSpamRequest.ProtoReflect.Descriptor instead.
 func (*SuspectSpamRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SuspectSpamRequest) GetCaseId() uint64 {
@@ -553,7 +553,7 @@ type SuspectSpamResponse struct {
 
 func (x *SuspectSpamResponse) Reset() {
 	*x = SuspectSpamResponse{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +565,7 @@ func (x *SuspectSpamResponse) String() string {
 func (*SuspectSpamResponse) ProtoMessage() {}
 
 func (x *SuspectSpamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +578,7 @@ func (x *SuspectSpamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspectSpamResponse.ProtoReflect.Descriptor instead.
 func (*SuspectSpamResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{11}
 }
 
 type LimitSpammerRequest struct {
@@ -589,7 +589,7 @@ type LimitSpammerRequest struct {
 
 func (x *LimitSpammerRequest) Reset() {
 	*x = LimitSpammerRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -601,7 +601,7 @@ func (x *LimitSpammerRequest) String() string {
 func (*LimitSpammerRequest) ProtoMessage() {}
 
 func (x *LimitSpammerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -614,7 +614,7 @@ func (x *LimitSpammerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitSpammerRequest.ProtoReflect.Descriptor instead.
 func (*LimitSpammerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{12}
 }
 
 type LimitSpammerResponse struct {
@@ -625,7 +625,7 @@ type LimitSpammerResponse struct {
 
 func (x *LimitSpammerResponse) Reset() {
 	*x = LimitSpammerResponse{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +637,7 @@ func (x *LimitSpammerResponse) String() string {
 func (*LimitSpammerResponse) ProtoMessage() {}
 
 func (x *LimitSpammerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +650,7 @@ func (x *LimitSpammerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitSpammerResponse.ProtoReflect.Descriptor instead.
 func (*LimitSpammerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{13}
 }
 
 type ReviewTextRequest struct {
@@ -663,7 +663,7 @@ type ReviewTextRequest struct {
 
 func (x *ReviewTextRequest) Reset() {
 	*x = ReviewTextRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +675,7 @@ func (x *ReviewTextRequest) String() string {
 func (*ReviewTextRequest) ProtoMessage() {}
 
 func (x *ReviewTextRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +688,7 @@ func (x *ReviewTextRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewTextRequest.ProtoReflect.Descriptor instead.
 func (*ReviewTextRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReviewTextRequest) GetConversationId() uint64 {
@@ -716,7 +716,7 @@ type ReviewTextResponse struct {
 
 func (x *ReviewTextResponse) Reset() {
 	*x = ReviewTextResponse{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +728,7 @@ func (x *ReviewTextResponse) String() string {
 func (*ReviewTextResponse) ProtoMessage() {}
 
 func (x *ReviewTextResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +741,7 @@ func (x *ReviewTextResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewTextResponse.ProtoReflect.Descriptor instead.
 func (*ReviewTextResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReviewTextResponse) GetText() string {
@@ -779,7 +779,7 @@ type FlagMessageRequest struct {
 
 func (x *FlagMessageRequest) Reset() {
 	*x = FlagMessageRequest{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +791,7 @@ func (x *FlagMessageRequest) String() string {
 func (*FlagMessageRequest) ProtoMessage() {}
 
 func (x *FlagMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +804,7 @@ func (x *FlagMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlagMessageRequest.ProtoReflect.Descriptor instead.
 func (*FlagMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FlagMessageRequest) GetConversationId() uint64 {
@@ -857,7 +857,7 @@ type FlagMessageResponse struct {
 
 func (x *FlagMessageResponse) Reset() {
 	*x = FlagMessageResponse{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +869,7 @@ func (x *FlagMessageResponse) String() string {
 func (*FlagMessageResponse) ProtoMessage() {}
 
 func (x *FlagMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +882,7 @@ func (x *FlagMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlagMessageResponse.ProtoReflect.Descriptor instead.
 func (*FlagMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{17}
 }
 
 // A SpamFingerprint is the sorted set of the keyed hashes of a text's adjacent word pairs.
@@ -895,7 +895,7 @@ type SpamFingerprint struct {
 
 func (x *SpamFingerprint) Reset() {
 	*x = SpamFingerprint{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -907,7 +907,7 @@ func (x *SpamFingerprint) String() string {
 func (*SpamFingerprint) ProtoMessage() {}
 
 func (x *SpamFingerprint) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -920,7 +920,7 @@ func (x *SpamFingerprint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpamFingerprint.ProtoReflect.Descriptor instead.
 func (*SpamFingerprint) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SpamFingerprint) GetPairs() []uint64 {
@@ -941,7 +941,7 @@ type SentText struct {
 
 func (x *SentText) Reset() {
 	*x = SentText{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +953,7 @@ func (x *SentText) String() string {
 func (*SentText) ProtoMessage() {}
 
 func (x *SentText) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +966,7 @@ func (x *SentText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SentText.ProtoReflect.Descriptor instead.
 func (*SentText) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SentText) GetConversationIds() []uint64 {
@@ -992,7 +992,7 @@ type UnsolicitedChat struct {
 
 func (x *UnsolicitedChat) Reset() {
 	*x = UnsolicitedChat{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1004,7 +1004,7 @@ func (x *UnsolicitedChat) String() string {
 func (*UnsolicitedChat) ProtoMessage() {}
 
 func (x *UnsolicitedChat) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1017,7 +1017,7 @@ func (x *UnsolicitedChat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnsolicitedChat.ProtoReflect.Descriptor instead.
 func (*UnsolicitedChat) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{20}
 }
 
 // SpamSuspicion collects the grounds for an automatic limit.
@@ -1033,7 +1033,7 @@ type SpamSuspicion struct {
 
 func (x *SpamSuspicion) Reset() {
 	*x = SpamSuspicion{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1045,7 @@ func (x *SpamSuspicion) String() string {
 func (*SpamSuspicion) ProtoMessage() {}
 
 func (x *SpamSuspicion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1058,7 @@ func (x *SpamSuspicion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpamSuspicion.ProtoReflect.Descriptor instead.
 func (*SpamSuspicion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SpamSuspicion) GetAt() int64 {
@@ -1099,7 +1099,7 @@ type SpamSamples struct {
 
 func (x *SpamSamples) Reset() {
 	*x = SpamSamples{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1111,7 @@ func (x *SpamSamples) String() string {
 func (*SpamSamples) ProtoMessage() {}
 
 func (x *SpamSamples) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1124,7 @@ func (x *SpamSamples) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpamSamples.ProtoReflect.Descriptor instead.
 func (*SpamSamples) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SpamSamples) GetSamples() []*SpamFingerprint {
@@ -1143,7 +1143,7 @@ type SpamPair struct {
 
 func (x *SpamPair) Reset() {
 	*x = SpamPair{}
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1155,7 @@ func (x *SpamPair) String() string {
 func (*SpamPair) ProtoMessage() {}
 
 func (x *SpamPair) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_automod_automod_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_automod_automod_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,14 +1168,14 @@ func (x *SpamPair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpamPair.ProtoReflect.Descriptor instead.
 func (*SpamPair) Descriptor() ([]byte, []int) {
-	return file_actors_feature_automod_automod_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_moderation_automod_automod_proto_rawDescGZIP(), []int{23}
 }
 
-var File_actors_feature_automod_automod_proto protoreflect.FileDescriptor
+var File_actors_feature_moderation_automod_automod_proto protoreflect.FileDescriptor
 
-const file_actors_feature_automod_automod_proto_rawDesc = "" +
+const file_actors_feature_moderation_automod_automod_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/automod/automod.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"M\n" +
+	"/actors/feature/moderation/automod/automod.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"M\n" +
 	"\x10CheckSpamRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x13\n" +
@@ -1251,19 +1251,19 @@ const file_actors_feature_automod_automod_proto_rawDesc = "" +
 	"Xto detect spam, using keyed hashes of public messages and of first messages to strangers\x1a\xb4\x01чтобы выявлять спам по хешам с ключом для публичных сообщений и первых сообщений незнакомым людям\"T通过公开消息和发给陌生人的首批消息的密钥哈希识别垃圾信息Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_automod_automod_proto_rawDescOnce sync.Once
-	file_actors_feature_automod_automod_proto_rawDescData []byte
+	file_actors_feature_moderation_automod_automod_proto_rawDescOnce sync.Once
+	file_actors_feature_moderation_automod_automod_proto_rawDescData []byte
 )
 
-func file_actors_feature_automod_automod_proto_rawDescGZIP() []byte {
-	file_actors_feature_automod_automod_proto_rawDescOnce.Do(func() {
-		file_actors_feature_automod_automod_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_automod_automod_proto_rawDesc), len(file_actors_feature_automod_automod_proto_rawDesc)))
+func file_actors_feature_moderation_automod_automod_proto_rawDescGZIP() []byte {
+	file_actors_feature_moderation_automod_automod_proto_rawDescOnce.Do(func() {
+		file_actors_feature_moderation_automod_automod_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_automod_automod_proto_rawDesc), len(file_actors_feature_moderation_automod_automod_proto_rawDesc)))
 	})
-	return file_actors_feature_automod_automod_proto_rawDescData
+	return file_actors_feature_moderation_automod_automod_proto_rawDescData
 }
 
-var file_actors_feature_automod_automod_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
-var file_actors_feature_automod_automod_proto_goTypes = []any{
+var file_actors_feature_moderation_automod_automod_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_actors_feature_moderation_automod_automod_proto_goTypes = []any{
 	(*CheckSpamRequest)(nil),       // 0: kith.v1.CheckSpamRequest
 	(*CheckSpamResponse)(nil),      // 1: kith.v1.CheckSpamResponse
 	(*InspectSpamRequest)(nil),     // 2: kith.v1.InspectSpamRequest
@@ -1290,7 +1290,7 @@ var file_actors_feature_automod_automod_proto_goTypes = []any{
 	(*SpamPair)(nil),               // 23: kith.v1.SpamPair
 	(Case_Reason)(0),               // 24: kith.v1.Case.Reason
 }
-var file_actors_feature_automod_automod_proto_depIdxs = []int32{
+var file_actors_feature_moderation_automod_automod_proto_depIdxs = []int32{
 	18, // 0: kith.v1.MatchSpamRequest.fingerprint:type_name -> kith.v1.SpamFingerprint
 	18, // 1: kith.v1.SetSpamSamplesRequest.samples:type_name -> kith.v1.SpamFingerprint
 	24, // 2: kith.v1.FlagMessageRequest.reason:type_name -> kith.v1.Case.Reason
@@ -1322,9 +1322,9 @@ var file_actors_feature_automod_automod_proto_depIdxs = []int32{
 	0,  // [0:4] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_automod_automod_proto_init() }
-func file_actors_feature_automod_automod_proto_init() {
-	if File_actors_feature_automod_automod_proto != nil {
+func init() { file_actors_feature_moderation_automod_automod_proto_init() }
+func file_actors_feature_moderation_automod_automod_proto_init() {
+	if File_actors_feature_moderation_automod_automod_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1333,17 +1333,17 @@ func file_actors_feature_automod_automod_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automod_automod_proto_rawDesc), len(file_actors_feature_automod_automod_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_automod_automod_proto_rawDesc), len(file_actors_feature_moderation_automod_automod_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_automod_automod_proto_goTypes,
-		DependencyIndexes: file_actors_feature_automod_automod_proto_depIdxs,
-		MessageInfos:      file_actors_feature_automod_automod_proto_msgTypes,
+		GoTypes:           file_actors_feature_moderation_automod_automod_proto_goTypes,
+		DependencyIndexes: file_actors_feature_moderation_automod_automod_proto_depIdxs,
+		MessageInfos:      file_actors_feature_moderation_automod_automod_proto_msgTypes,
 	}.Build()
-	File_actors_feature_automod_automod_proto = out.File
-	file_actors_feature_automod_automod_proto_goTypes = nil
-	file_actors_feature_automod_automod_proto_depIdxs = nil
+	File_actors_feature_moderation_automod_automod_proto = out.File
+	file_actors_feature_moderation_automod_automod_proto_goTypes = nil
+	file_actors_feature_moderation_automod_automod_proto_depIdxs = nil
 }

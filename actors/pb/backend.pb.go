@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/backend/backend.proto
+// source: actors/feature/platform/backend/backend.proto
 
 package pb
 
@@ -30,7 +30,7 @@ type CreateUserRequest struct {
 
 func (x *CreateUserRequest) Reset() {
 	*x = CreateUserRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -42,7 +42,7 @@ func (x *CreateUserRequest) String() string {
 func (*CreateUserRequest) ProtoMessage() {}
 
 func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,7 +55,7 @@ func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUserRequest.ProtoReflect.Descriptor instead.
 func (*CreateUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CreateUserRequest) GetUserId() string {
@@ -74,7 +74,7 @@ type CreateUserResponse struct {
 
 func (x *CreateUserResponse) Reset() {
 	*x = CreateUserResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -86,7 +86,7 @@ func (x *CreateUserResponse) String() string {
 func (*CreateUserResponse) ProtoMessage() {}
 
 func (x *CreateUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -99,7 +99,7 @@ func (x *CreateUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUserResponse.ProtoReflect.Descriptor instead.
 func (*CreateUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *CreateUserResponse) GetCreated() bool {
@@ -118,7 +118,7 @@ type GetUserRequest struct {
 
 func (x *GetUserRequest) Reset() {
 	*x = GetUserRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -130,7 +130,7 @@ func (x *GetUserRequest) String() string {
 func (*GetUserRequest) ProtoMessage() {}
 
 func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -143,7 +143,7 @@ func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserRequest.ProtoReflect.Descriptor instead.
 func (*GetUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetUserRequest) GetUserId() string {
@@ -166,7 +166,7 @@ type GetUserResponse struct {
 
 func (x *GetUserResponse) Reset() {
 	*x = GetUserResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -178,7 +178,7 @@ func (x *GetUserResponse) String() string {
 func (*GetUserResponse) ProtoMessage() {}
 
 func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -191,7 +191,7 @@ func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserResponse.ProtoReflect.Descriptor instead.
 func (*GetUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetUserResponse) GetCreatedAt() int64 {
@@ -240,7 +240,7 @@ type SetUserPasswordRequest struct {
 
 func (x *SetUserPasswordRequest) Reset() {
 	*x = SetUserPasswordRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -252,7 +252,7 @@ func (x *SetUserPasswordRequest) String() string {
 func (*SetUserPasswordRequest) ProtoMessage() {}
 
 func (x *SetUserPasswordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -265,7 +265,7 @@ func (x *SetUserPasswordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserPasswordRequest.ProtoReflect.Descriptor instead.
 func (*SetUserPasswordRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SetUserPasswordRequest) GetUserId() string {
@@ -297,7 +297,7 @@ type SetUserPasswordResponse struct {
 
 func (x *SetUserPasswordResponse) Reset() {
 	*x = SetUserPasswordResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -309,7 +309,7 @@ func (x *SetUserPasswordResponse) String() string {
 func (*SetUserPasswordResponse) ProtoMessage() {}
 
 func (x *SetUserPasswordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -322,7 +322,7 @@ func (x *SetUserPasswordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserPasswordResponse.ProtoReflect.Descriptor instead.
 func (*SetUserPasswordResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{5}
 }
 
 type SetUserMetadataRequest struct {
@@ -337,7 +337,7 @@ type SetUserMetadataRequest struct {
 
 func (x *SetUserMetadataRequest) Reset() {
 	*x = SetUserMetadataRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -349,7 +349,7 @@ func (x *SetUserMetadataRequest) String() string {
 func (*SetUserMetadataRequest) ProtoMessage() {}
 
 func (x *SetUserMetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -362,7 +362,7 @@ func (x *SetUserMetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserMetadataRequest.ProtoReflect.Descriptor instead.
 func (*SetUserMetadataRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetUserMetadataRequest) GetRequestId() string {
@@ -401,7 +401,7 @@ type SetUserMetadataResponse struct {
 
 func (x *SetUserMetadataResponse) Reset() {
 	*x = SetUserMetadataResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -413,7 +413,7 @@ func (x *SetUserMetadataResponse) String() string {
 func (*SetUserMetadataResponse) ProtoMessage() {}
 
 func (x *SetUserMetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -426,7 +426,7 @@ func (x *SetUserMetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserMetadataResponse.ProtoReflect.Descriptor instead.
 func (*SetUserMetadataResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{7}
 }
 
 type UserAttribute struct {
@@ -439,7 +439,7 @@ type UserAttribute struct {
 
 func (x *UserAttribute) Reset() {
 	*x = UserAttribute{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -451,7 +451,7 @@ func (x *UserAttribute) String() string {
 func (*UserAttribute) ProtoMessage() {}
 
 func (x *UserAttribute) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -464,7 +464,7 @@ func (x *UserAttribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserAttribute.ProtoReflect.Descriptor instead.
 func (*UserAttribute) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UserAttribute) GetKey() string {
@@ -491,7 +491,7 @@ type UserMetadata struct {
 
 func (x *UserMetadata) Reset() {
 	*x = UserMetadata{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +503,7 @@ func (x *UserMetadata) String() string {
 func (*UserMetadata) ProtoMessage() {}
 
 func (x *UserMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +516,7 @@ func (x *UserMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserMetadata.ProtoReflect.Descriptor instead.
 func (*UserMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UserMetadata) GetAttributes() []*UserAttribute {
@@ -537,7 +537,7 @@ type SuspendUserRequest struct {
 
 func (x *SuspendUserRequest) Reset() {
 	*x = SuspendUserRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -549,7 +549,7 @@ func (x *SuspendUserRequest) String() string {
 func (*SuspendUserRequest) ProtoMessage() {}
 
 func (x *SuspendUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -562,7 +562,7 @@ func (x *SuspendUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendUserRequest.ProtoReflect.Descriptor instead.
 func (*SuspendUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SuspendUserRequest) GetRequestId() string {
@@ -594,7 +594,7 @@ type SuspendUserResponse struct {
 
 func (x *SuspendUserResponse) Reset() {
 	*x = SuspendUserResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -606,7 +606,7 @@ func (x *SuspendUserResponse) String() string {
 func (*SuspendUserResponse) ProtoMessage() {}
 
 func (x *SuspendUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -619,7 +619,7 @@ func (x *SuspendUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendUserResponse.ProtoReflect.Descriptor instead.
 func (*SuspendUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{11}
 }
 
 type ReinstateUserRequest struct {
@@ -632,7 +632,7 @@ type ReinstateUserRequest struct {
 
 func (x *ReinstateUserRequest) Reset() {
 	*x = ReinstateUserRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +644,7 @@ func (x *ReinstateUserRequest) String() string {
 func (*ReinstateUserRequest) ProtoMessage() {}
 
 func (x *ReinstateUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +657,7 @@ func (x *ReinstateUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateUserRequest.ProtoReflect.Descriptor instead.
 func (*ReinstateUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReinstateUserRequest) GetRequestId() string {
@@ -682,7 +682,7 @@ type ReinstateUserResponse struct {
 
 func (x *ReinstateUserResponse) Reset() {
 	*x = ReinstateUserResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -694,7 +694,7 @@ func (x *ReinstateUserResponse) String() string {
 func (*ReinstateUserResponse) ProtoMessage() {}
 
 func (x *ReinstateUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -707,7 +707,7 @@ func (x *ReinstateUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateUserResponse.ProtoReflect.Descriptor instead.
 func (*ReinstateUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{13}
 }
 
 type UserTokenRequest struct {
@@ -721,7 +721,7 @@ type UserTokenRequest struct {
 
 func (x *UserTokenRequest) Reset() {
 	*x = UserTokenRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +733,7 @@ func (x *UserTokenRequest) String() string {
 func (*UserTokenRequest) ProtoMessage() {}
 
 func (x *UserTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +746,7 @@ func (x *UserTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserTokenRequest.ProtoReflect.Descriptor instead.
 func (*UserTokenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UserTokenRequest) GetUserId() string {
@@ -779,7 +779,7 @@ type UserTokenResponse struct {
 
 func (x *UserTokenResponse) Reset() {
 	*x = UserTokenResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +791,7 @@ func (x *UserTokenResponse) String() string {
 func (*UserTokenResponse) ProtoMessage() {}
 
 func (x *UserTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +804,7 @@ func (x *UserTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserTokenResponse.ProtoReflect.Descriptor instead.
 func (*UserTokenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UserTokenResponse) GetAccessToken() string {
@@ -824,7 +824,7 @@ type ActAsUserRequest struct {
 
 func (x *ActAsUserRequest) Reset() {
 	*x = ActAsUserRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -836,7 +836,7 @@ func (x *ActAsUserRequest) String() string {
 func (*ActAsUserRequest) ProtoMessage() {}
 
 func (x *ActAsUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -849,7 +849,7 @@ func (x *ActAsUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActAsUserRequest.ProtoReflect.Descriptor instead.
 func (*ActAsUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ActAsUserRequest) GetMethod() string {
@@ -876,7 +876,7 @@ type ActAsUserResponse struct {
 
 func (x *ActAsUserResponse) Reset() {
 	*x = ActAsUserResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +888,7 @@ func (x *ActAsUserResponse) String() string {
 func (*ActAsUserResponse) ProtoMessage() {}
 
 func (x *ActAsUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +901,7 @@ func (x *ActAsUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActAsUserResponse.ProtoReflect.Descriptor instead.
 func (*ActAsUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ActAsUserResponse) GetRequired() *ErrorInfo {
@@ -928,7 +928,7 @@ type CreateKeyRequest struct {
 
 func (x *CreateKeyRequest) Reset() {
 	*x = CreateKeyRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[18]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -940,7 +940,7 @@ func (x *CreateKeyRequest) String() string {
 func (*CreateKeyRequest) ProtoMessage() {}
 
 func (x *CreateKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[18]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -953,7 +953,7 @@ func (x *CreateKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateKeyRequest.ProtoReflect.Descriptor instead.
 func (*CreateKeyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateKeyRequest) GetKey() *ServerKey {
@@ -978,7 +978,7 @@ type CreateKeyResponse struct {
 
 func (x *CreateKeyResponse) Reset() {
 	*x = CreateKeyResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[19]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -990,7 +990,7 @@ func (x *CreateKeyResponse) String() string {
 func (*CreateKeyResponse) ProtoMessage() {}
 
 func (x *CreateKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[19]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1003,7 +1003,7 @@ func (x *CreateKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateKeyResponse.ProtoReflect.Descriptor instead.
 func (*CreateKeyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{19}
 }
 
 type RevokeKeyRequest struct {
@@ -1016,7 +1016,7 @@ type RevokeKeyRequest struct {
 
 func (x *RevokeKeyRequest) Reset() {
 	*x = RevokeKeyRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[20]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1028,7 +1028,7 @@ func (x *RevokeKeyRequest) String() string {
 func (*RevokeKeyRequest) ProtoMessage() {}
 
 func (x *RevokeKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[20]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1041,7 +1041,7 @@ func (x *RevokeKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeKeyRequest.ProtoReflect.Descriptor instead.
 func (*RevokeKeyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RevokeKeyRequest) GetName() string {
@@ -1066,7 +1066,7 @@ type RevokeKeyResponse struct {
 
 func (x *RevokeKeyResponse) Reset() {
 	*x = RevokeKeyResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[21]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1078,7 +1078,7 @@ func (x *RevokeKeyResponse) String() string {
 func (*RevokeKeyResponse) ProtoMessage() {}
 
 func (x *RevokeKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[21]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1091,7 +1091,7 @@ func (x *RevokeKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeKeyResponse.ProtoReflect.Descriptor instead.
 func (*RevokeKeyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{21}
 }
 
 type ListKeysRequest struct {
@@ -1103,7 +1103,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[22]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1115,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[22]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1128,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListKeysRequest) GetHash() []byte {
@@ -1147,7 +1147,7 @@ type ListKeysResponse struct {
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[23]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1159,7 +1159,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[23]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1172,7 +1172,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListKeysResponse) GetKeys() []*ServerKey {
@@ -1192,7 +1192,7 @@ type LongKeyToken struct {
 
 func (x *LongKeyToken) Reset() {
 	*x = LongKeyToken{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[24]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1204,7 +1204,7 @@ func (x *LongKeyToken) String() string {
 func (*LongKeyToken) ProtoMessage() {}
 
 func (x *LongKeyToken) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[24]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1217,7 +1217,7 @@ func (x *LongKeyToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LongKeyToken.ProtoReflect.Descriptor instead.
 func (*LongKeyToken) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *LongKeyToken) GetUntil() int64 {
@@ -1243,7 +1243,7 @@ type ServerKey struct {
 
 func (x *ServerKey) Reset() {
 	*x = ServerKey{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[25]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1255,7 @@ func (x *ServerKey) String() string {
 func (*ServerKey) ProtoMessage() {}
 
 func (x *ServerKey) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[25]
+	mi := &file_actors_feature_platform_backend_backend_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1268,7 @@ func (x *ServerKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerKey.ProtoReflect.Descriptor instead.
 func (*ServerKey) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_platform_backend_backend_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ServerKey) GetName() string {
@@ -1320,11 +1320,11 @@ func (x *ServerKey) GetClientSecret() bool {
 	return false
 }
 
-var File_actors_feature_backend_backend_proto protoreflect.FileDescriptor
+var File_actors_feature_platform_backend_backend_proto protoreflect.FileDescriptor
 
-const file_actors_feature_backend_backend_proto_rawDesc = "" +
+const file_actors_feature_platform_backend_backend_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/backend/backend.proto\x12\akith.v1\x1a(actors/feature/directory/directory.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\",\n" +
+	"-actors/feature/platform/backend/backend.proto\x12\akith.v1\x1a1actors/feature/platform/directory/directory.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\",\n" +
 	"\x11CreateUserRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\".\n" +
 	"\x12CreateUserResponse\x12\x18\n" +
@@ -1426,19 +1426,19 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"6to store the details that the app adds to your account\x1a\x83\x01чтобы хранить сведения, которые приложение добавляет к вашему аккаунту\"0用于保存应用为你的账号添加的信息Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_backend_backend_proto_rawDescOnce sync.Once
-	file_actors_feature_backend_backend_proto_rawDescData []byte
+	file_actors_feature_platform_backend_backend_proto_rawDescOnce sync.Once
+	file_actors_feature_platform_backend_backend_proto_rawDescData []byte
 )
 
-func file_actors_feature_backend_backend_proto_rawDescGZIP() []byte {
-	file_actors_feature_backend_backend_proto_rawDescOnce.Do(func() {
-		file_actors_feature_backend_backend_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_backend_backend_proto_rawDesc), len(file_actors_feature_backend_backend_proto_rawDesc)))
+func file_actors_feature_platform_backend_backend_proto_rawDescGZIP() []byte {
+	file_actors_feature_platform_backend_backend_proto_rawDescOnce.Do(func() {
+		file_actors_feature_platform_backend_backend_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_platform_backend_backend_proto_rawDesc), len(file_actors_feature_platform_backend_backend_proto_rawDesc)))
 	})
-	return file_actors_feature_backend_backend_proto_rawDescData
+	return file_actors_feature_platform_backend_backend_proto_rawDescData
 }
 
-var file_actors_feature_backend_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
-var file_actors_feature_backend_backend_proto_goTypes = []any{
+var file_actors_feature_platform_backend_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_actors_feature_platform_backend_backend_proto_goTypes = []any{
 	(*CreateUserRequest)(nil),       // 0: kith.v1.CreateUserRequest
 	(*CreateUserResponse)(nil),      // 1: kith.v1.CreateUserResponse
 	(*GetUserRequest)(nil),          // 2: kith.v1.GetUserRequest
@@ -1470,7 +1470,7 @@ var file_actors_feature_backend_backend_proto_goTypes = []any{
 	(*ListUsersRequest)(nil),        // 28: kith.v1.ListUsersRequest
 	(*ListUsersResponse)(nil),       // 29: kith.v1.ListUsersResponse
 }
-var file_actors_feature_backend_backend_proto_depIdxs = []int32{
+var file_actors_feature_platform_backend_backend_proto_depIdxs = []int32{
 	8,  // 0: kith.v1.GetUserResponse.metadata:type_name -> kith.v1.UserAttribute
 	8,  // 1: kith.v1.SetUserMetadataRequest.attributes:type_name -> kith.v1.UserAttribute
 	8,  // 2: kith.v1.UserMetadata.attributes:type_name -> kith.v1.UserAttribute
@@ -1509,29 +1509,29 @@ var file_actors_feature_backend_backend_proto_depIdxs = []int32{
 	0,  // [0:7] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_backend_backend_proto_init() }
-func file_actors_feature_backend_backend_proto_init() {
-	if File_actors_feature_backend_backend_proto != nil {
+func init() { file_actors_feature_platform_backend_backend_proto_init() }
+func file_actors_feature_platform_backend_backend_proto_init() {
+	if File_actors_feature_platform_backend_backend_proto != nil {
 		return
 	}
-	file_actors_feature_directory_directory_proto_init()
+	file_actors_feature_platform_directory_directory_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_backend_backend_proto_rawDesc), len(file_actors_feature_backend_backend_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_platform_backend_backend_proto_rawDesc), len(file_actors_feature_platform_backend_backend_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
-		GoTypes:           file_actors_feature_backend_backend_proto_goTypes,
-		DependencyIndexes: file_actors_feature_backend_backend_proto_depIdxs,
-		MessageInfos:      file_actors_feature_backend_backend_proto_msgTypes,
+		GoTypes:           file_actors_feature_platform_backend_backend_proto_goTypes,
+		DependencyIndexes: file_actors_feature_platform_backend_backend_proto_depIdxs,
+		MessageInfos:      file_actors_feature_platform_backend_backend_proto_msgTypes,
 	}.Build()
-	File_actors_feature_backend_backend_proto = out.File
-	file_actors_feature_backend_backend_proto_goTypes = nil
-	file_actors_feature_backend_backend_proto_depIdxs = nil
+	File_actors_feature_platform_backend_backend_proto = out.File
+	file_actors_feature_platform_backend_backend_proto_goTypes = nil
+	file_actors_feature_platform_backend_backend_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/bots/bot_reads.proto
+// source: actors/feature/automation/bots/bot_reads.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type BotReadBatchRequest struct {
 
 func (x *BotReadBatchRequest) Reset() {
 	*x = BotReadBatchRequest{}
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *BotReadBatchRequest) String() string {
 func (*BotReadBatchRequest) ProtoMessage() {}
 
 func (x *BotReadBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *BotReadBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotReadBatchRequest.ProtoReflect.Descriptor instead.
 func (*BotReadBatchRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bot_reads_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *BotReadBatchRequest) GetChats() []*BotReadChatRequest {
@@ -83,7 +83,7 @@ type BotReadBatchResponse struct {
 
 func (x *BotReadBatchResponse) Reset() {
 	*x = BotReadBatchResponse{}
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -95,7 +95,7 @@ func (x *BotReadBatchResponse) String() string {
 func (*BotReadBatchResponse) ProtoMessage() {}
 
 func (x *BotReadBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -108,7 +108,7 @@ func (x *BotReadBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotReadBatchResponse.ProtoReflect.Descriptor instead.
 func (*BotReadBatchResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bot_reads_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *BotReadBatchResponse) GetChats() []*BotChat {
@@ -135,7 +135,7 @@ type BotReadChatRequest struct {
 
 func (x *BotReadChatRequest) Reset() {
 	*x = BotReadChatRequest{}
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -147,7 +147,7 @@ func (x *BotReadChatRequest) String() string {
 func (*BotReadChatRequest) ProtoMessage() {}
 
 func (x *BotReadChatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -160,7 +160,7 @@ func (x *BotReadChatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotReadChatRequest.ProtoReflect.Descriptor instead.
 func (*BotReadChatRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bot_reads_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *BotReadChatRequest) GetConversationId() uint64 {
@@ -187,7 +187,7 @@ type BotReadUserRequest struct {
 
 func (x *BotReadUserRequest) Reset() {
 	*x = BotReadUserRequest{}
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -199,7 +199,7 @@ func (x *BotReadUserRequest) String() string {
 func (*BotReadUserRequest) ProtoMessage() {}
 
 func (x *BotReadUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -212,7 +212,7 @@ func (x *BotReadUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotReadUserRequest.ProtoReflect.Descriptor instead.
 func (*BotReadUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bot_reads_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *BotReadUserRequest) GetUser() uint64 {
@@ -245,7 +245,7 @@ type BotChat struct {
 
 func (x *BotChat) Reset() {
 	*x = BotChat{}
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -257,7 +257,7 @@ func (x *BotChat) String() string {
 func (*BotChat) ProtoMessage() {}
 
 func (x *BotChat) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -270,7 +270,7 @@ func (x *BotChat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotChat.ProtoReflect.Descriptor instead.
 func (*BotChat) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bot_reads_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *BotChat) GetConversationId() uint64 {
@@ -338,7 +338,7 @@ type BotMessage struct {
 
 func (x *BotMessage) Reset() {
 	*x = BotMessage{}
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -350,7 +350,7 @@ func (x *BotMessage) String() string {
 func (*BotMessage) ProtoMessage() {}
 
 func (x *BotMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -363,7 +363,7 @@ func (x *BotMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotMessage.ProtoReflect.Descriptor instead.
 func (*BotMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bot_reads_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *BotMessage) GetSeq() uint64 {
@@ -430,7 +430,7 @@ type BotUser struct {
 
 func (x *BotUser) Reset() {
 	*x = BotUser{}
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -442,7 +442,7 @@ func (x *BotUser) String() string {
 func (*BotUser) ProtoMessage() {}
 
 func (x *BotUser) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bot_reads_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_bots_bot_reads_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -455,7 +455,7 @@ func (x *BotUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotUser.ProtoReflect.Descriptor instead.
 func (*BotUser) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bot_reads_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *BotUser) GetNumber() uint64 {
@@ -500,11 +500,11 @@ func (x *BotUser) GetDirectId() uint64 {
 	return 0
 }
 
-var File_actors_feature_bots_bot_reads_proto protoreflect.FileDescriptor
+var File_actors_feature_automation_bots_bot_reads_proto protoreflect.FileDescriptor
 
-const file_actors_feature_bots_bot_reads_proto_rawDesc = "" +
+const file_actors_feature_automation_bots_bot_reads_proto_rawDesc = "" +
 	"\n" +
-	"#actors/feature/bots/bot_reads.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a actors/feature/polls/polls.proto\x1a\x17actors/pb/options.proto\"^\n" +
+	".actors/feature/automation/bots/bot_reads.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a*actors/feature/messaging/polls/polls.proto\x1a\x17actors/pb/options.proto\"^\n" +
 	"\x13BotReadBatchRequest\x121\n" +
 	"\x05chats\x18\x01 \x03(\v2\x1b.kith.v1.BotReadChatRequestR\x05chats\x12\x14\n" +
 	"\x05users\x18\x02 \x03(\x04R\x05users\"f\n" +
@@ -550,19 +550,19 @@ const file_actors_feature_bots_bot_reads_proto_rawDesc = "" +
 	"\x04User\x12\x1b.kith.v1.BotReadUserRequest\x1a\x10.kith.v1.BotUser\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_bots_bot_reads_proto_rawDescOnce sync.Once
-	file_actors_feature_bots_bot_reads_proto_rawDescData []byte
+	file_actors_feature_automation_bots_bot_reads_proto_rawDescOnce sync.Once
+	file_actors_feature_automation_bots_bot_reads_proto_rawDescData []byte
 )
 
-func file_actors_feature_bots_bot_reads_proto_rawDescGZIP() []byte {
-	file_actors_feature_bots_bot_reads_proto_rawDescOnce.Do(func() {
-		file_actors_feature_bots_bot_reads_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_bots_bot_reads_proto_rawDesc), len(file_actors_feature_bots_bot_reads_proto_rawDesc)))
+func file_actors_feature_automation_bots_bot_reads_proto_rawDescGZIP() []byte {
+	file_actors_feature_automation_bots_bot_reads_proto_rawDescOnce.Do(func() {
+		file_actors_feature_automation_bots_bot_reads_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_automation_bots_bot_reads_proto_rawDesc), len(file_actors_feature_automation_bots_bot_reads_proto_rawDesc)))
 	})
-	return file_actors_feature_bots_bot_reads_proto_rawDescData
+	return file_actors_feature_automation_bots_bot_reads_proto_rawDescData
 }
 
-var file_actors_feature_bots_bot_reads_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
-var file_actors_feature_bots_bot_reads_proto_goTypes = []any{
+var file_actors_feature_automation_bots_bot_reads_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_actors_feature_automation_bots_bot_reads_proto_goTypes = []any{
 	(*BotReadBatchRequest)(nil),  // 0: kith.v1.BotReadBatchRequest
 	(*BotReadBatchResponse)(nil), // 1: kith.v1.BotReadBatchResponse
 	(*BotReadChatRequest)(nil),   // 2: kith.v1.BotReadChatRequest
@@ -575,7 +575,7 @@ var file_actors_feature_bots_bot_reads_proto_goTypes = []any{
 	(*MessageSent)(nil),          // 9: kith.v1.MessageSent
 	(*PollItem)(nil),             // 10: kith.v1.PollItem
 }
-var file_actors_feature_bots_bot_reads_proto_depIdxs = []int32{
+var file_actors_feature_automation_bots_bot_reads_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.BotReadBatchRequest.chats:type_name -> kith.v1.BotReadChatRequest
 	4,  // 1: kith.v1.BotReadBatchResponse.chats:type_name -> kith.v1.BotChat
 	6,  // 2: kith.v1.BotReadBatchResponse.users:type_name -> kith.v1.BotUser
@@ -598,30 +598,30 @@ var file_actors_feature_bots_bot_reads_proto_depIdxs = []int32{
 	0,  // [0:9] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_bots_bot_reads_proto_init() }
-func file_actors_feature_bots_bot_reads_proto_init() {
-	if File_actors_feature_bots_bot_reads_proto != nil {
+func init() { file_actors_feature_automation_bots_bot_reads_proto_init() }
+func file_actors_feature_automation_bots_bot_reads_proto_init() {
+	if File_actors_feature_automation_bots_bot_reads_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_messages_messages_proto_init()
-	file_actors_feature_polls_polls_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
+	file_actors_feature_messaging_polls_polls_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_bots_bot_reads_proto_rawDesc), len(file_actors_feature_bots_bot_reads_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automation_bots_bot_reads_proto_rawDesc), len(file_actors_feature_automation_bots_bot_reads_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_bots_bot_reads_proto_goTypes,
-		DependencyIndexes: file_actors_feature_bots_bot_reads_proto_depIdxs,
-		MessageInfos:      file_actors_feature_bots_bot_reads_proto_msgTypes,
+		GoTypes:           file_actors_feature_automation_bots_bot_reads_proto_goTypes,
+		DependencyIndexes: file_actors_feature_automation_bots_bot_reads_proto_depIdxs,
+		MessageInfos:      file_actors_feature_automation_bots_bot_reads_proto_msgTypes,
 	}.Build()
-	File_actors_feature_bots_bot_reads_proto = out.File
-	file_actors_feature_bots_bot_reads_proto_goTypes = nil
-	file_actors_feature_bots_bot_reads_proto_depIdxs = nil
+	File_actors_feature_automation_bots_bot_reads_proto = out.File
+	file_actors_feature_automation_bots_bot_reads_proto_goTypes = nil
+	file_actors_feature_automation_bots_bot_reads_proto_depIdxs = nil
 }

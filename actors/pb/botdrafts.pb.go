@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/botdrafts/botdrafts.proto
+// source: actors/feature/automation/botdrafts/botdrafts.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type SendBotDraftRequest struct {
 
 func (x *SendBotDraftRequest) Reset() {
 	*x = SendBotDraftRequest{}
-	mi := &file_actors_feature_botdrafts_botdrafts_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_botdrafts_botdrafts_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *SendBotDraftRequest) String() string {
 func (*SendBotDraftRequest) ProtoMessage() {}
 
 func (x *SendBotDraftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botdrafts_botdrafts_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_botdrafts_botdrafts_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *SendBotDraftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendBotDraftRequest.ProtoReflect.Descriptor instead.
 func (*SendBotDraftRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botdrafts_botdrafts_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SendBotDraftRequest) GetConversationId() uint64 {
@@ -81,7 +81,7 @@ type SendBotDraftResponse struct {
 
 func (x *SendBotDraftResponse) Reset() {
 	*x = SendBotDraftResponse{}
-	mi := &file_actors_feature_botdrafts_botdrafts_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_botdrafts_botdrafts_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -93,7 +93,7 @@ func (x *SendBotDraftResponse) String() string {
 func (*SendBotDraftResponse) ProtoMessage() {}
 
 func (x *SendBotDraftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botdrafts_botdrafts_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_botdrafts_botdrafts_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -106,7 +106,7 @@ func (x *SendBotDraftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendBotDraftResponse.ProtoReflect.Descriptor instead.
 func (*SendBotDraftResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botdrafts_botdrafts_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescGZIP(), []int{1}
 }
 
 // BotDraftChanged is sent to a user while a bot generates a message for their direct conversation. Show it
@@ -121,7 +121,7 @@ type BotDraftChanged struct {
 
 func (x *BotDraftChanged) Reset() {
 	*x = BotDraftChanged{}
-	mi := &file_actors_feature_botdrafts_botdrafts_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_botdrafts_botdrafts_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -133,7 +133,7 @@ func (x *BotDraftChanged) String() string {
 func (*BotDraftChanged) ProtoMessage() {}
 
 func (x *BotDraftChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botdrafts_botdrafts_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_botdrafts_botdrafts_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -146,7 +146,7 @@ func (x *BotDraftChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotDraftChanged.ProtoReflect.Descriptor instead.
 func (*BotDraftChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botdrafts_botdrafts_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *BotDraftChanged) GetText() *Text {
@@ -163,11 +163,11 @@ func (x *BotDraftChanged) GetAfterSeq() uint64 {
 	return 0
 }
 
-var File_actors_feature_botdrafts_botdrafts_proto protoreflect.FileDescriptor
+var File_actors_feature_automation_botdrafts_botdrafts_proto protoreflect.FileDescriptor
 
-const file_actors_feature_botdrafts_botdrafts_proto_rawDesc = "" +
+const file_actors_feature_automation_botdrafts_botdrafts_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/botdrafts/botdrafts.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"g\n" +
+	"3actors/feature/automation/botdrafts/botdrafts.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"g\n" +
 	"\x13SendBotDraftRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12'\n" +
 	"\x04text\x18\x02 \x01(\v2\r.kith.v1.TextB\x04\xb8\xb5\x18\x01R\x04text\"\x16\n" +
@@ -179,25 +179,25 @@ const file_actors_feature_botdrafts_botdrafts_proto_rawDesc = "" +
 	"\x04Send\x12\x1c.kith.v1.SendBotDraftRequest\x1a\x1d.kith.v1.SendBotDraftResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x98\x02\x02B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_botdrafts_botdrafts_proto_rawDescOnce sync.Once
-	file_actors_feature_botdrafts_botdrafts_proto_rawDescData []byte
+	file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescOnce sync.Once
+	file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescData []byte
 )
 
-func file_actors_feature_botdrafts_botdrafts_proto_rawDescGZIP() []byte {
-	file_actors_feature_botdrafts_botdrafts_proto_rawDescOnce.Do(func() {
-		file_actors_feature_botdrafts_botdrafts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_botdrafts_botdrafts_proto_rawDesc), len(file_actors_feature_botdrafts_botdrafts_proto_rawDesc)))
+func file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescGZIP() []byte {
+	file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescOnce.Do(func() {
+		file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_automation_botdrafts_botdrafts_proto_rawDesc), len(file_actors_feature_automation_botdrafts_botdrafts_proto_rawDesc)))
 	})
-	return file_actors_feature_botdrafts_botdrafts_proto_rawDescData
+	return file_actors_feature_automation_botdrafts_botdrafts_proto_rawDescData
 }
 
-var file_actors_feature_botdrafts_botdrafts_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
-var file_actors_feature_botdrafts_botdrafts_proto_goTypes = []any{
+var file_actors_feature_automation_botdrafts_botdrafts_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_actors_feature_automation_botdrafts_botdrafts_proto_goTypes = []any{
 	(*SendBotDraftRequest)(nil),  // 0: kith.v1.SendBotDraftRequest
 	(*SendBotDraftResponse)(nil), // 1: kith.v1.SendBotDraftResponse
 	(*BotDraftChanged)(nil),      // 2: kith.v1.BotDraftChanged
 	(*Text)(nil),                 // 3: kith.v1.Text
 }
-var file_actors_feature_botdrafts_botdrafts_proto_depIdxs = []int32{
+var file_actors_feature_automation_botdrafts_botdrafts_proto_depIdxs = []int32{
 	3, // 0: kith.v1.SendBotDraftRequest.text:type_name -> kith.v1.Text
 	3, // 1: kith.v1.BotDraftChanged.text:type_name -> kith.v1.Text
 	0, // 2: kith.v1.BotDrafts.Send:input_type -> kith.v1.SendBotDraftRequest
@@ -209,28 +209,28 @@ var file_actors_feature_botdrafts_botdrafts_proto_depIdxs = []int32{
 	0, // [0:2] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_botdrafts_botdrafts_proto_init() }
-func file_actors_feature_botdrafts_botdrafts_proto_init() {
-	if File_actors_feature_botdrafts_botdrafts_proto != nil {
+func init() { file_actors_feature_automation_botdrafts_botdrafts_proto_init() }
+func file_actors_feature_automation_botdrafts_botdrafts_proto_init() {
+	if File_actors_feature_automation_botdrafts_botdrafts_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_botdrafts_botdrafts_proto_rawDesc), len(file_actors_feature_botdrafts_botdrafts_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automation_botdrafts_botdrafts_proto_rawDesc), len(file_actors_feature_automation_botdrafts_botdrafts_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_botdrafts_botdrafts_proto_goTypes,
-		DependencyIndexes: file_actors_feature_botdrafts_botdrafts_proto_depIdxs,
-		MessageInfos:      file_actors_feature_botdrafts_botdrafts_proto_msgTypes,
+		GoTypes:           file_actors_feature_automation_botdrafts_botdrafts_proto_goTypes,
+		DependencyIndexes: file_actors_feature_automation_botdrafts_botdrafts_proto_depIdxs,
+		MessageInfos:      file_actors_feature_automation_botdrafts_botdrafts_proto_msgTypes,
 	}.Build()
-	File_actors_feature_botdrafts_botdrafts_proto = out.File
-	file_actors_feature_botdrafts_botdrafts_proto_goTypes = nil
-	file_actors_feature_botdrafts_botdrafts_proto_depIdxs = nil
+	File_actors_feature_automation_botdrafts_botdrafts_proto = out.File
+	file_actors_feature_automation_botdrafts_botdrafts_proto_goTypes = nil
+	file_actors_feature_automation_botdrafts_botdrafts_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/bots/bots.proto
+// source: actors/feature/automation/bots/bots.proto
 
 package pb
 
@@ -66,11 +66,11 @@ func (x BotCommandScope_Type) String() string {
 }
 
 func (BotCommandScope_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_bots_bots_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_automation_bots_bots_proto_enumTypes[0].Descriptor()
 }
 
 func (BotCommandScope_Type) Type() protoreflect.EnumType {
-	return &file_actors_feature_bots_bots_proto_enumTypes[0]
+	return &file_actors_feature_automation_bots_bots_proto_enumTypes[0]
 }
 
 func (x BotCommandScope_Type) Number() protoreflect.EnumNumber {
@@ -79,7 +79,7 @@ func (x BotCommandScope_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BotCommandScope_Type.Descriptor instead.
 func (BotCommandScope_Type) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{3, 0}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{3, 0}
 }
 
 // BotSettings contains the settings that a bot's owner chooses. All of them are public.
@@ -95,7 +95,7 @@ type BotSettings struct {
 
 func (x *BotSettings) Reset() {
 	*x = BotSettings{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -107,7 +107,7 @@ func (x *BotSettings) String() string {
 func (*BotSettings) ProtoMessage() {}
 
 func (x *BotSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -120,7 +120,7 @@ func (x *BotSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotSettings.ProtoReflect.Descriptor instead.
 func (*BotSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *BotSettings) GetName() string {
@@ -163,7 +163,7 @@ type BotInfo struct {
 
 func (x *BotInfo) Reset() {
 	*x = BotInfo{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +175,7 @@ func (x *BotInfo) String() string {
 func (*BotInfo) ProtoMessage() {}
 
 func (x *BotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +188,7 @@ func (x *BotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotInfo.ProtoReflect.Descriptor instead.
 func (*BotInfo) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *BotInfo) GetBotId() string {
@@ -223,7 +223,7 @@ type BotCommand struct {
 
 func (x *BotCommand) Reset() {
 	*x = BotCommand{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -235,7 +235,7 @@ func (x *BotCommand) String() string {
 func (*BotCommand) ProtoMessage() {}
 
 func (x *BotCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -248,7 +248,7 @@ func (x *BotCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotCommand.ProtoReflect.Descriptor instead.
 func (*BotCommand) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *BotCommand) GetCommand() string {
@@ -278,7 +278,7 @@ type BotCommandScope struct {
 
 func (x *BotCommandScope) Reset() {
 	*x = BotCommandScope{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -290,7 +290,7 @@ func (x *BotCommandScope) String() string {
 func (*BotCommandScope) ProtoMessage() {}
 
 func (x *BotCommandScope) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -303,7 +303,7 @@ func (x *BotCommandScope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotCommandScope.ProtoReflect.Descriptor instead.
 func (*BotCommandScope) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *BotCommandScope) GetType() BotCommandScope_Type {
@@ -344,7 +344,7 @@ type CreateBotRequest struct {
 
 func (x *CreateBotRequest) Reset() {
 	*x = CreateBotRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -356,7 +356,7 @@ func (x *CreateBotRequest) String() string {
 func (*CreateBotRequest) ProtoMessage() {}
 
 func (x *CreateBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -369,7 +369,7 @@ func (x *CreateBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBotRequest.ProtoReflect.Descriptor instead.
 func (*CreateBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CreateBotRequest) GetUsername() string {
@@ -396,7 +396,7 @@ type CreateBotResponse struct {
 
 func (x *CreateBotResponse) Reset() {
 	*x = CreateBotResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +408,7 @@ func (x *CreateBotResponse) String() string {
 func (*CreateBotResponse) ProtoMessage() {}
 
 func (x *CreateBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +421,7 @@ func (x *CreateBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBotResponse.ProtoReflect.Descriptor instead.
 func (*CreateBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CreateBotResponse) GetBot() *BotInfo {
@@ -447,7 +447,7 @@ type RotateBotTokenRequest struct {
 
 func (x *RotateBotTokenRequest) Reset() {
 	*x = RotateBotTokenRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -459,7 +459,7 @@ func (x *RotateBotTokenRequest) String() string {
 func (*RotateBotTokenRequest) ProtoMessage() {}
 
 func (x *RotateBotTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -472,7 +472,7 @@ func (x *RotateBotTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateBotTokenRequest.ProtoReflect.Descriptor instead.
 func (*RotateBotTokenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RotateBotTokenRequest) GetBotId() string {
@@ -491,7 +491,7 @@ type RotateBotTokenResponse struct {
 
 func (x *RotateBotTokenResponse) Reset() {
 	*x = RotateBotTokenResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +503,7 @@ func (x *RotateBotTokenResponse) String() string {
 func (*RotateBotTokenResponse) ProtoMessage() {}
 
 func (x *RotateBotTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +516,7 @@ func (x *RotateBotTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateBotTokenResponse.ProtoReflect.Descriptor instead.
 func (*RotateBotTokenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RotateBotTokenResponse) GetToken() string {
@@ -534,7 +534,7 @@ type ListBotsRequest struct {
 
 func (x *ListBotsRequest) Reset() {
 	*x = ListBotsRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +546,7 @@ func (x *ListBotsRequest) String() string {
 func (*ListBotsRequest) ProtoMessage() {}
 
 func (x *ListBotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +559,7 @@ func (x *ListBotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBotsRequest.ProtoReflect.Descriptor instead.
 func (*ListBotsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{8}
 }
 
 type ListBotsResponse struct {
@@ -573,7 +573,7 @@ type ListBotsResponse struct {
 
 func (x *ListBotsResponse) Reset() {
 	*x = ListBotsResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -585,7 +585,7 @@ func (x *ListBotsResponse) String() string {
 func (*ListBotsResponse) ProtoMessage() {}
 
 func (x *ListBotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -598,7 +598,7 @@ func (x *ListBotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBotsResponse.ProtoReflect.Descriptor instead.
 func (*ListBotsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListBotsResponse) GetBots() []*BotInfo {
@@ -631,7 +631,7 @@ type GetBotRequest struct {
 
 func (x *GetBotRequest) Reset() {
 	*x = GetBotRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -643,7 +643,7 @@ func (x *GetBotRequest) String() string {
 func (*GetBotRequest) ProtoMessage() {}
 
 func (x *GetBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -656,7 +656,7 @@ func (x *GetBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBotRequest.ProtoReflect.Descriptor instead.
 func (*GetBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetBotRequest) GetBotId() string {
@@ -675,7 +675,7 @@ type GetBotResponse struct {
 
 func (x *GetBotResponse) Reset() {
 	*x = GetBotResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -687,7 +687,7 @@ func (x *GetBotResponse) String() string {
 func (*GetBotResponse) ProtoMessage() {}
 
 func (x *GetBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -700,7 +700,7 @@ func (x *GetBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBotResponse.ProtoReflect.Descriptor instead.
 func (*GetBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetBotResponse) GetBot() *BotInfo {
@@ -721,7 +721,7 @@ type ChangeBotRequest struct {
 
 func (x *ChangeBotRequest) Reset() {
 	*x = ChangeBotRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +733,7 @@ func (x *ChangeBotRequest) String() string {
 func (*ChangeBotRequest) ProtoMessage() {}
 
 func (x *ChangeBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +746,7 @@ func (x *ChangeBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeBotRequest.ProtoReflect.Descriptor instead.
 func (*ChangeBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ChangeBotRequest) GetBotId() string {
@@ -778,7 +778,7 @@ type ChangeBotResponse struct {
 
 func (x *ChangeBotResponse) Reset() {
 	*x = ChangeBotResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -790,7 +790,7 @@ func (x *ChangeBotResponse) String() string {
 func (*ChangeBotResponse) ProtoMessage() {}
 
 func (x *ChangeBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -803,7 +803,7 @@ func (x *ChangeBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeBotResponse.ProtoReflect.Descriptor instead.
 func (*ChangeBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{13}
 }
 
 type DeleteBotRequest struct {
@@ -816,7 +816,7 @@ type DeleteBotRequest struct {
 
 func (x *DeleteBotRequest) Reset() {
 	*x = DeleteBotRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +828,7 @@ func (x *DeleteBotRequest) String() string {
 func (*DeleteBotRequest) ProtoMessage() {}
 
 func (x *DeleteBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +841,7 @@ func (x *DeleteBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteBotRequest.ProtoReflect.Descriptor instead.
 func (*DeleteBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteBotRequest) GetBotId() string {
@@ -866,7 +866,7 @@ type DeleteBotResponse struct {
 
 func (x *DeleteBotResponse) Reset() {
 	*x = DeleteBotResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +878,7 @@ func (x *DeleteBotResponse) String() string {
 func (*DeleteBotResponse) ProtoMessage() {}
 
 func (x *DeleteBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +891,7 @@ func (x *DeleteBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteBotResponse.ProtoReflect.Descriptor instead.
 func (*DeleteBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{15}
 }
 
 type BotMenuRequest struct {
@@ -904,7 +904,7 @@ type BotMenuRequest struct {
 
 func (x *BotMenuRequest) Reset() {
 	*x = BotMenuRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -916,7 +916,7 @@ func (x *BotMenuRequest) String() string {
 func (*BotMenuRequest) ProtoMessage() {}
 
 func (x *BotMenuRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -929,7 +929,7 @@ func (x *BotMenuRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotMenuRequest.ProtoReflect.Descriptor instead.
 func (*BotMenuRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BotMenuRequest) GetConversationId() uint64 {
@@ -958,7 +958,7 @@ type BotMenuResponse struct {
 
 func (x *BotMenuResponse) Reset() {
 	*x = BotMenuResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +970,7 @@ func (x *BotMenuResponse) String() string {
 func (*BotMenuResponse) ProtoMessage() {}
 
 func (x *BotMenuResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +983,7 @@ func (x *BotMenuResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotMenuResponse.ProtoReflect.Descriptor instead.
 func (*BotMenuResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BotMenuResponse) GetBots() []*BotMenuResponse_Entry {
@@ -1019,7 +1019,7 @@ type PressButtonRequest struct {
 
 func (x *PressButtonRequest) Reset() {
 	*x = PressButtonRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1031,7 @@ func (x *PressButtonRequest) String() string {
 func (*PressButtonRequest) ProtoMessage() {}
 
 func (x *PressButtonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1044,7 @@ func (x *PressButtonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PressButtonRequest.ProtoReflect.Descriptor instead.
 func (*PressButtonRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PressButtonRequest) GetConversationId() uint64 {
@@ -1084,7 +1084,7 @@ type PressButtonResponse struct {
 
 func (x *PressButtonResponse) Reset() {
 	*x = PressButtonResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1096,7 +1096,7 @@ func (x *PressButtonResponse) String() string {
 func (*PressButtonResponse) ProtoMessage() {}
 
 func (x *PressButtonResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1109,7 +1109,7 @@ func (x *PressButtonResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PressButtonResponse.ProtoReflect.Descriptor instead.
 func (*PressButtonResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PressButtonResponse) GetQueryId() string {
@@ -1131,7 +1131,7 @@ type DisclosedMessagesRequest struct {
 
 func (x *DisclosedMessagesRequest) Reset() {
 	*x = DisclosedMessagesRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1143,7 +1143,7 @@ func (x *DisclosedMessagesRequest) String() string {
 func (*DisclosedMessagesRequest) ProtoMessage() {}
 
 func (x *DisclosedMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1156,7 +1156,7 @@ func (x *DisclosedMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisclosedMessagesRequest.ProtoReflect.Descriptor instead.
 func (*DisclosedMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DisclosedMessagesRequest) GetConversationId() uint64 {
@@ -1197,7 +1197,7 @@ type DisclosedMessagesResponse struct {
 
 func (x *DisclosedMessagesResponse) Reset() {
 	*x = DisclosedMessagesResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1209,7 +1209,7 @@ func (x *DisclosedMessagesResponse) String() string {
 func (*DisclosedMessagesResponse) ProtoMessage() {}
 
 func (x *DisclosedMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1222,7 +1222,7 @@ func (x *DisclosedMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisclosedMessagesResponse.ProtoReflect.Descriptor instead.
 func (*DisclosedMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DisclosedMessagesResponse) GetMessages() []*Quote {
@@ -1252,7 +1252,7 @@ type RegisterBotRequest struct {
 
 func (x *RegisterBotRequest) Reset() {
 	*x = RegisterBotRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[22]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1264,7 @@ func (x *RegisterBotRequest) String() string {
 func (*RegisterBotRequest) ProtoMessage() {}
 
 func (x *RegisterBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[22]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1277,7 @@ func (x *RegisterBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBotRequest.ProtoReflect.Descriptor instead.
 func (*RegisterBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RegisterBotRequest) GetUsername() string {
@@ -1324,7 +1324,7 @@ type RegisterBotResponse struct {
 
 func (x *RegisterBotResponse) Reset() {
 	*x = RegisterBotResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[23]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1336,7 @@ func (x *RegisterBotResponse) String() string {
 func (*RegisterBotResponse) ProtoMessage() {}
 
 func (x *RegisterBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[23]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1349,7 @@ func (x *RegisterBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBotResponse.ProtoReflect.Descriptor instead.
 func (*RegisterBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RegisterBotResponse) GetInit() *InitBotRequest {
@@ -1368,7 +1368,7 @@ type CheckBotOwnerRequest struct {
 
 func (x *CheckBotOwnerRequest) Reset() {
 	*x = CheckBotOwnerRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[24]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1380,7 +1380,7 @@ func (x *CheckBotOwnerRequest) String() string {
 func (*CheckBotOwnerRequest) ProtoMessage() {}
 
 func (x *CheckBotOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[24]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1393,7 @@ func (x *CheckBotOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckBotOwnerRequest.ProtoReflect.Descriptor instead.
 func (*CheckBotOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CheckBotOwnerRequest) GetOwnerId() string {
@@ -1411,7 +1411,7 @@ type CheckBotOwnerResponse struct {
 
 func (x *CheckBotOwnerResponse) Reset() {
 	*x = CheckBotOwnerResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[25]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1423,7 +1423,7 @@ func (x *CheckBotOwnerResponse) String() string {
 func (*CheckBotOwnerResponse) ProtoMessage() {}
 
 func (x *CheckBotOwnerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[25]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1436,7 +1436,7 @@ func (x *CheckBotOwnerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckBotOwnerResponse.ProtoReflect.Descriptor instead.
 func (*CheckBotOwnerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{25}
 }
 
 type InitBotRequest struct {
@@ -1449,7 +1449,7 @@ type InitBotRequest struct {
 
 func (x *InitBotRequest) Reset() {
 	*x = InitBotRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[26]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1461,7 @@ func (x *InitBotRequest) String() string {
 func (*InitBotRequest) ProtoMessage() {}
 
 func (x *InitBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[26]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1474,7 @@ func (x *InitBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitBotRequest.ProtoReflect.Descriptor instead.
 func (*InitBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *InitBotRequest) GetBotId() string {
@@ -1499,7 +1499,7 @@ type InitBotResponse struct {
 
 func (x *InitBotResponse) Reset() {
 	*x = InitBotResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[27]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1511,7 @@ func (x *InitBotResponse) String() string {
 func (*InitBotResponse) ProtoMessage() {}
 
 func (x *InitBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[27]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1524,7 @@ func (x *InitBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitBotResponse.ProtoReflect.Descriptor instead.
 func (*InitBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{27}
 }
 
 type AddOwnedBotRequest struct {
@@ -1536,7 +1536,7 @@ type AddOwnedBotRequest struct {
 
 func (x *AddOwnedBotRequest) Reset() {
 	*x = AddOwnedBotRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[28]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1548,7 @@ func (x *AddOwnedBotRequest) String() string {
 func (*AddOwnedBotRequest) ProtoMessage() {}
 
 func (x *AddOwnedBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[28]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1561,7 @@ func (x *AddOwnedBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddOwnedBotRequest.ProtoReflect.Descriptor instead.
 func (*AddOwnedBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AddOwnedBotRequest) GetBotId() string {
@@ -1579,7 +1579,7 @@ type AddOwnedBotResponse struct {
 
 func (x *AddOwnedBotResponse) Reset() {
 	*x = AddOwnedBotResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[29]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1591,7 +1591,7 @@ func (x *AddOwnedBotResponse) String() string {
 func (*AddOwnedBotResponse) ProtoMessage() {}
 
 func (x *AddOwnedBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[29]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1604,7 +1604,7 @@ func (x *AddOwnedBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddOwnedBotResponse.ProtoReflect.Descriptor instead.
 func (*AddOwnedBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{29}
 }
 
 type AddListedBotRequest struct {
@@ -1616,7 +1616,7 @@ type AddListedBotRequest struct {
 
 func (x *AddListedBotRequest) Reset() {
 	*x = AddListedBotRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[30]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1628,7 +1628,7 @@ func (x *AddListedBotRequest) String() string {
 func (*AddListedBotRequest) ProtoMessage() {}
 
 func (x *AddListedBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[30]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1641,7 +1641,7 @@ func (x *AddListedBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddListedBotRequest.ProtoReflect.Descriptor instead.
 func (*AddListedBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AddListedBotRequest) GetBot() uint64 {
@@ -1659,7 +1659,7 @@ type AddListedBotResponse struct {
 
 func (x *AddListedBotResponse) Reset() {
 	*x = AddListedBotResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[31]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1671,7 +1671,7 @@ func (x *AddListedBotResponse) String() string {
 func (*AddListedBotResponse) ProtoMessage() {}
 
 func (x *AddListedBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[31]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1684,7 +1684,7 @@ func (x *AddListedBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddListedBotResponse.ProtoReflect.Descriptor instead.
 func (*AddListedBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{31}
 }
 
 type ListAllBotsRequest struct {
@@ -1696,7 +1696,7 @@ type ListAllBotsRequest struct {
 
 func (x *ListAllBotsRequest) Reset() {
 	*x = ListAllBotsRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[32]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1708,7 @@ func (x *ListAllBotsRequest) String() string {
 func (*ListAllBotsRequest) ProtoMessage() {}
 
 func (x *ListAllBotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[32]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1721,7 @@ func (x *ListAllBotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAllBotsRequest.ProtoReflect.Descriptor instead.
 func (*ListAllBotsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListAllBotsRequest) GetCursor() string {
@@ -1741,7 +1741,7 @@ type ListAllBotsResponse struct {
 
 func (x *ListAllBotsResponse) Reset() {
 	*x = ListAllBotsResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[33]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1753,7 @@ func (x *ListAllBotsResponse) String() string {
 func (*ListAllBotsResponse) ProtoMessage() {}
 
 func (x *ListAllBotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[33]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1766,7 @@ func (x *ListAllBotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAllBotsResponse.ProtoReflect.Descriptor instead.
 func (*ListAllBotsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListAllBotsResponse) GetBots() []*Bot {
@@ -1793,7 +1793,7 @@ type SetBotTokenRequest struct {
 
 func (x *SetBotTokenRequest) Reset() {
 	*x = SetBotTokenRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[34]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1805,7 @@ func (x *SetBotTokenRequest) String() string {
 func (*SetBotTokenRequest) ProtoMessage() {}
 
 func (x *SetBotTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[34]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1818,7 @@ func (x *SetBotTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotTokenRequest.ProtoReflect.Descriptor instead.
 func (*SetBotTokenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SetBotTokenRequest) GetBotId() string {
@@ -1843,7 +1843,7 @@ type SetBotTokenResponse struct {
 
 func (x *SetBotTokenResponse) Reset() {
 	*x = SetBotTokenResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[35]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +1855,7 @@ func (x *SetBotTokenResponse) String() string {
 func (*SetBotTokenResponse) ProtoMessage() {}
 
 func (x *SetBotTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[35]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +1868,7 @@ func (x *SetBotTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotTokenResponse.ProtoReflect.Descriptor instead.
 func (*SetBotTokenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{35}
 }
 
 type LoadBotRequest struct {
@@ -1880,7 +1880,7 @@ type LoadBotRequest struct {
 
 func (x *LoadBotRequest) Reset() {
 	*x = LoadBotRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[36]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1892,7 +1892,7 @@ func (x *LoadBotRequest) String() string {
 func (*LoadBotRequest) ProtoMessage() {}
 
 func (x *LoadBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[36]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1905,7 +1905,7 @@ func (x *LoadBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadBotRequest.ProtoReflect.Descriptor instead.
 func (*LoadBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LoadBotRequest) GetBot() uint64 {
@@ -1926,7 +1926,7 @@ type LoadBotResponse struct {
 
 func (x *LoadBotResponse) Reset() {
 	*x = LoadBotResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[37]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1938,7 +1938,7 @@ func (x *LoadBotResponse) String() string {
 func (*LoadBotResponse) ProtoMessage() {}
 
 func (x *LoadBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[37]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1951,7 +1951,7 @@ func (x *LoadBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadBotResponse.ProtoReflect.Descriptor instead.
 func (*LoadBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LoadBotResponse) GetBot() *Bot {
@@ -1987,7 +1987,7 @@ type SetBotProfileRequest struct {
 
 func (x *SetBotProfileRequest) Reset() {
 	*x = SetBotProfileRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[38]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1999,7 +1999,7 @@ func (x *SetBotProfileRequest) String() string {
 func (*SetBotProfileRequest) ProtoMessage() {}
 
 func (x *SetBotProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[38]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2012,7 +2012,7 @@ func (x *SetBotProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotProfileRequest.ProtoReflect.Descriptor instead.
 func (*SetBotProfileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SetBotProfileRequest) GetName() string {
@@ -2044,7 +2044,7 @@ type SetBotProfileResponse struct {
 
 func (x *SetBotProfileResponse) Reset() {
 	*x = SetBotProfileResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[39]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2056,7 @@ func (x *SetBotProfileResponse) String() string {
 func (*SetBotProfileResponse) ProtoMessage() {}
 
 func (x *SetBotProfileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[39]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2069,7 @@ func (x *SetBotProfileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotProfileResponse.ProtoReflect.Descriptor instead.
 func (*SetBotProfileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{39}
 }
 
 type SetBotCommandsRequest struct {
@@ -2082,7 +2082,7 @@ type SetBotCommandsRequest struct {
 
 func (x *SetBotCommandsRequest) Reset() {
 	*x = SetBotCommandsRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[40]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2094,7 +2094,7 @@ func (x *SetBotCommandsRequest) String() string {
 func (*SetBotCommandsRequest) ProtoMessage() {}
 
 func (x *SetBotCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[40]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2107,7 +2107,7 @@ func (x *SetBotCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotCommandsRequest.ProtoReflect.Descriptor instead.
 func (*SetBotCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetBotCommandsRequest) GetScope() *BotCommandScope {
@@ -2132,7 +2132,7 @@ type SetBotCommandsResponse struct {
 
 func (x *SetBotCommandsResponse) Reset() {
 	*x = SetBotCommandsResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[41]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2144,7 @@ func (x *SetBotCommandsResponse) String() string {
 func (*SetBotCommandsResponse) ProtoMessage() {}
 
 func (x *SetBotCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[41]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2157,7 @@ func (x *SetBotCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotCommandsResponse.ProtoReflect.Descriptor instead.
 func (*SetBotCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{41}
 }
 
 type GetBotCommandsRequest struct {
@@ -2170,7 +2170,7 @@ type GetBotCommandsRequest struct {
 
 func (x *GetBotCommandsRequest) Reset() {
 	*x = GetBotCommandsRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[42]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2182,7 +2182,7 @@ func (x *GetBotCommandsRequest) String() string {
 func (*GetBotCommandsRequest) ProtoMessage() {}
 
 func (x *GetBotCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[42]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2195,7 +2195,7 @@ func (x *GetBotCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBotCommandsRequest.ProtoReflect.Descriptor instead.
 func (*GetBotCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetBotCommandsRequest) GetBot() uint64 {
@@ -2221,7 +2221,7 @@ type GetBotCommandsResponse struct {
 
 func (x *GetBotCommandsResponse) Reset() {
 	*x = GetBotCommandsResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[43]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2233,7 +2233,7 @@ func (x *GetBotCommandsResponse) String() string {
 func (*GetBotCommandsResponse) ProtoMessage() {}
 
 func (x *GetBotCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[43]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2246,7 +2246,7 @@ func (x *GetBotCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBotCommandsResponse.ProtoReflect.Descriptor instead.
 func (*GetBotCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetBotCommandsResponse) GetCommands() []*BotCommand {
@@ -2265,7 +2265,7 @@ type AnswerCallbackRequest struct {
 
 func (x *AnswerCallbackRequest) Reset() {
 	*x = AnswerCallbackRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[44]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2277,7 @@ func (x *AnswerCallbackRequest) String() string {
 func (*AnswerCallbackRequest) ProtoMessage() {}
 
 func (x *AnswerCallbackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[44]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2290,7 @@ func (x *AnswerCallbackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerCallbackRequest.ProtoReflect.Descriptor instead.
 func (*AnswerCallbackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AnswerCallbackRequest) GetAnswer() *CallbackAnswered {
@@ -2308,7 +2308,7 @@ type AnswerCallbackResponse struct {
 
 func (x *AnswerCallbackResponse) Reset() {
 	*x = AnswerCallbackResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[45]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2320,7 +2320,7 @@ func (x *AnswerCallbackResponse) String() string {
 func (*AnswerCallbackResponse) ProtoMessage() {}
 
 func (x *AnswerCallbackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[45]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2333,7 +2333,7 @@ func (x *AnswerCallbackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerCallbackResponse.ProtoReflect.Descriptor instead.
 func (*AnswerCallbackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{45}
 }
 
 // OwnBotsChanged is sent to a user's devices when one of their bots has been created or deleted.
@@ -2345,7 +2345,7 @@ type OwnBotsChanged struct {
 
 func (x *OwnBotsChanged) Reset() {
 	*x = OwnBotsChanged{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[46]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2357,7 +2357,7 @@ func (x *OwnBotsChanged) String() string {
 func (*OwnBotsChanged) ProtoMessage() {}
 
 func (x *OwnBotsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[46]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2370,7 @@ func (x *OwnBotsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnBotsChanged.ProtoReflect.Descriptor instead.
 func (*OwnBotsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{46}
 }
 
 // CallbackAnswered is sent to the user who pressed a button. It can arrive before the reply to Bots.Press.
@@ -2385,7 +2385,7 @@ type CallbackAnswered struct {
 
 func (x *CallbackAnswered) Reset() {
 	*x = CallbackAnswered{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[47]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2397,7 @@ func (x *CallbackAnswered) String() string {
 func (*CallbackAnswered) ProtoMessage() {}
 
 func (x *CallbackAnswered) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[47]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2410,7 @@ func (x *CallbackAnswered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallbackAnswered.ProtoReflect.Descriptor instead.
 func (*CallbackAnswered) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CallbackAnswered) GetQueryId() string {
@@ -2443,7 +2443,7 @@ type BotChanged struct {
 
 func (x *BotChanged) Reset() {
 	*x = BotChanged{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[48]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2455,7 +2455,7 @@ func (x *BotChanged) String() string {
 func (*BotChanged) ProtoMessage() {}
 
 func (x *BotChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[48]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2468,7 +2468,7 @@ func (x *BotChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotChanged.ProtoReflect.Descriptor instead.
 func (*BotChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{48}
 }
 
 // Bot is the row that makes a user entity a bot.
@@ -2486,7 +2486,7 @@ type Bot struct {
 
 func (x *Bot) Reset() {
 	*x = Bot{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[49]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2498,7 +2498,7 @@ func (x *Bot) String() string {
 func (*Bot) ProtoMessage() {}
 
 func (x *Bot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[49]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2511,7 +2511,7 @@ func (x *Bot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bot.ProtoReflect.Descriptor instead.
 func (*Bot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Bot) GetInfo() *BotInfo {
@@ -2566,7 +2566,7 @@ type OwnedBot struct {
 
 func (x *OwnedBot) Reset() {
 	*x = OwnedBot{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[50]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2578,7 +2578,7 @@ func (x *OwnedBot) String() string {
 func (*OwnedBot) ProtoMessage() {}
 
 func (x *OwnedBot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[50]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2591,7 +2591,7 @@ func (x *OwnedBot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnedBot.ProtoReflect.Descriptor instead.
 func (*OwnedBot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *OwnedBot) GetUserId() string {
@@ -2610,7 +2610,7 @@ type ListedBot struct {
 
 func (x *ListedBot) Reset() {
 	*x = ListedBot{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[51]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2622,7 @@ func (x *ListedBot) String() string {
 func (*ListedBot) ProtoMessage() {}
 
 func (x *ListedBot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[51]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2635,7 @@ func (x *ListedBot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedBot.ProtoReflect.Descriptor instead.
 func (*ListedBot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{51}
 }
 
 // BotGeneration counts the bots that have had a username, so that no two get the same user ID.
@@ -2648,7 +2648,7 @@ type BotGeneration struct {
 
 func (x *BotGeneration) Reset() {
 	*x = BotGeneration{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[52]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2660,7 @@ func (x *BotGeneration) String() string {
 func (*BotGeneration) ProtoMessage() {}
 
 func (x *BotGeneration) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[52]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +2673,7 @@ func (x *BotGeneration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotGeneration.ProtoReflect.Descriptor instead.
 func (*BotGeneration) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BotGeneration) GetCount() uint32 {
@@ -2693,7 +2693,7 @@ type BotCommands struct {
 
 func (x *BotCommands) Reset() {
 	*x = BotCommands{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[53]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +2705,7 @@ func (x *BotCommands) String() string {
 func (*BotCommands) ProtoMessage() {}
 
 func (x *BotCommands) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[53]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +2718,7 @@ func (x *BotCommands) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotCommands.ProtoReflect.Descriptor instead.
 func (*BotCommands) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BotCommands) GetCommands() []*BotCommand {
@@ -2739,7 +2739,7 @@ type CurrentKeyboard struct {
 
 func (x *CurrentKeyboard) Reset() {
 	*x = CurrentKeyboard{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[54]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2751,7 @@ func (x *CurrentKeyboard) String() string {
 func (*CurrentKeyboard) ProtoMessage() {}
 
 func (x *CurrentKeyboard) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[54]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2764,7 @@ func (x *CurrentKeyboard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CurrentKeyboard.ProtoReflect.Descriptor instead.
 func (*CurrentKeyboard) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CurrentKeyboard) GetSeq() uint64 {
@@ -2785,7 +2785,7 @@ type BotMenuResponse_Entry struct {
 
 func (x *BotMenuResponse_Entry) Reset() {
 	*x = BotMenuResponse_Entry{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[55]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2797,7 +2797,7 @@ func (x *BotMenuResponse_Entry) String() string {
 func (*BotMenuResponse_Entry) ProtoMessage() {}
 
 func (x *BotMenuResponse_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[55]
+	mi := &file_actors_feature_automation_bots_bots_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2810,7 +2810,7 @@ func (x *BotMenuResponse_Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotMenuResponse_Entry.ProtoReflect.Descriptor instead.
 func (*BotMenuResponse_Entry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{17, 0}
+	return file_actors_feature_automation_bots_bots_proto_rawDescGZIP(), []int{17, 0}
 }
 
 func (x *BotMenuResponse_Entry) GetBotId() string {
@@ -2834,11 +2834,11 @@ func (x *BotMenuResponse_Entry) GetReadsMessages() bool {
 	return false
 }
 
-var File_actors_feature_bots_bots_proto protoreflect.FileDescriptor
+var File_actors_feature_automation_bots_bots_proto protoreflect.FileDescriptor
 
-const file_actors_feature_bots_bots_proto_rawDesc = "" +
+const file_actors_feature_automation_bots_bots_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/bots/bots.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a actors/conversation/quotes.proto\x1a\x17actors/pb/options.proto\"\x82\x01\n" +
+	")actors/feature/automation/bots/bots.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a actors/conversation/quotes.proto\x1a\x17actors/pb/options.proto\"\x82\x01\n" +
 	"\vBotSettings\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12 \n" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\x12%\n" +
@@ -3044,20 +3044,20 @@ const file_actors_feature_bots_bots_proto_rawDesc = "" +
 	"\x04bots\x1a\bботы\"\t机器人Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_bots_bots_proto_rawDescOnce sync.Once
-	file_actors_feature_bots_bots_proto_rawDescData []byte
+	file_actors_feature_automation_bots_bots_proto_rawDescOnce sync.Once
+	file_actors_feature_automation_bots_bots_proto_rawDescData []byte
 )
 
-func file_actors_feature_bots_bots_proto_rawDescGZIP() []byte {
-	file_actors_feature_bots_bots_proto_rawDescOnce.Do(func() {
-		file_actors_feature_bots_bots_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_bots_bots_proto_rawDesc), len(file_actors_feature_bots_bots_proto_rawDesc)))
+func file_actors_feature_automation_bots_bots_proto_rawDescGZIP() []byte {
+	file_actors_feature_automation_bots_bots_proto_rawDescOnce.Do(func() {
+		file_actors_feature_automation_bots_bots_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_automation_bots_bots_proto_rawDesc), len(file_actors_feature_automation_bots_bots_proto_rawDesc)))
 	})
-	return file_actors_feature_bots_bots_proto_rawDescData
+	return file_actors_feature_automation_bots_bots_proto_rawDescData
 }
 
-var file_actors_feature_bots_bots_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_bots_bots_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
-var file_actors_feature_bots_bots_proto_goTypes = []any{
+var file_actors_feature_automation_bots_bots_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_automation_bots_bots_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_actors_feature_automation_bots_bots_proto_goTypes = []any{
 	(BotCommandScope_Type)(0),         // 0: kith.v1.BotCommandScope.Type
 	(*BotSettings)(nil),               // 1: kith.v1.BotSettings
 	(*BotInfo)(nil),                   // 2: kith.v1.BotInfo
@@ -3118,7 +3118,7 @@ var file_actors_feature_bots_bots_proto_goTypes = []any{
 	(*ReplyMarkup)(nil),               // 57: kith.v1.ReplyMarkup
 	(*Quote)(nil),                     // 58: kith.v1.Quote
 }
-var file_actors_feature_bots_bots_proto_depIdxs = []int32{
+var file_actors_feature_automation_bots_bots_proto_depIdxs = []int32{
 	1,  // 0: kith.v1.BotInfo.settings:type_name -> kith.v1.BotSettings
 	0,  // 1: kith.v1.BotCommandScope.type:type_name -> kith.v1.BotCommandScope.Type
 	1,  // 2: kith.v1.CreateBotRequest.settings:type_name -> kith.v1.BotSettings
@@ -3191,31 +3191,31 @@ var file_actors_feature_bots_bots_proto_depIdxs = []int32{
 	0,  // [0:23] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_bots_bots_proto_init() }
-func file_actors_feature_bots_bots_proto_init() {
-	if File_actors_feature_bots_bots_proto != nil {
+func init() { file_actors_feature_automation_bots_bots_proto_init() }
+func file_actors_feature_automation_bots_bots_proto_init() {
+	if File_actors_feature_automation_bots_bots_proto != nil {
 		return
 	}
 	file_actors_conversation_markup_proto_init()
 	file_actors_conversation_quotes_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_bots_bots_proto_msgTypes[38].OneofWrappers = []any{}
+	file_actors_feature_automation_bots_bots_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_bots_bots_proto_rawDesc), len(file_actors_feature_bots_bots_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automation_bots_bots_proto_rawDesc), len(file_actors_feature_automation_bots_bots_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
-		GoTypes:           file_actors_feature_bots_bots_proto_goTypes,
-		DependencyIndexes: file_actors_feature_bots_bots_proto_depIdxs,
-		EnumInfos:         file_actors_feature_bots_bots_proto_enumTypes,
-		MessageInfos:      file_actors_feature_bots_bots_proto_msgTypes,
+		GoTypes:           file_actors_feature_automation_bots_bots_proto_goTypes,
+		DependencyIndexes: file_actors_feature_automation_bots_bots_proto_depIdxs,
+		EnumInfos:         file_actors_feature_automation_bots_bots_proto_enumTypes,
+		MessageInfos:      file_actors_feature_automation_bots_bots_proto_msgTypes,
 	}.Build()
-	File_actors_feature_bots_bots_proto = out.File
-	file_actors_feature_bots_bots_proto_goTypes = nil
-	file_actors_feature_bots_bots_proto_depIdxs = nil
+	File_actors_feature_automation_bots_bots_proto = out.File
+	file_actors_feature_automation_bots_bots_proto_goTypes = nil
+	file_actors_feature_automation_bots_bots_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/botupdates/botupdates.proto
+// source: actors/feature/automation/botupdates/botupdates.proto
 
 package pb
 
@@ -90,11 +90,11 @@ func (x BotUpdate_Kind) String() string {
 }
 
 func (BotUpdate_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_botupdates_botupdates_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_automation_botupdates_botupdates_proto_enumTypes[0].Descriptor()
 }
 
 func (BotUpdate_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_botupdates_botupdates_proto_enumTypes[0]
+	return &file_actors_feature_automation_botupdates_botupdates_proto_enumTypes[0]
 }
 
 func (x BotUpdate_Kind) Number() protoreflect.EnumNumber {
@@ -103,7 +103,7 @@ func (x BotUpdate_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BotUpdate_Kind.Descriptor instead.
 func (BotUpdate_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{21, 0}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{21, 0}
 }
 
 // A Status is the bot's membership in a chat.
@@ -143,11 +143,11 @@ func (x BotUpdate_Status) String() string {
 }
 
 func (BotUpdate_Status) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_botupdates_botupdates_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_automation_botupdates_botupdates_proto_enumTypes[1].Descriptor()
 }
 
 func (BotUpdate_Status) Type() protoreflect.EnumType {
-	return &file_actors_feature_botupdates_botupdates_proto_enumTypes[1]
+	return &file_actors_feature_automation_botupdates_botupdates_proto_enumTypes[1]
 }
 
 func (x BotUpdate_Status) Number() protoreflect.EnumNumber {
@@ -156,7 +156,7 @@ func (x BotUpdate_Status) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BotUpdate_Status.Descriptor instead.
 func (BotUpdate_Status) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{21, 1}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{21, 1}
 }
 
 // BotUpdateTypes is the Bot API's `allowed_updates`. An empty list allows all types.
@@ -169,7 +169,7 @@ type BotUpdateTypes struct {
 
 func (x *BotUpdateTypes) Reset() {
 	*x = BotUpdateTypes{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -181,7 +181,7 @@ func (x *BotUpdateTypes) String() string {
 func (*BotUpdateTypes) ProtoMessage() {}
 
 func (x *BotUpdateTypes) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -194,7 +194,7 @@ func (x *BotUpdateTypes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotUpdateTypes.ProtoReflect.Descriptor instead.
 func (*BotUpdateTypes) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *BotUpdateTypes) GetNames() []string {
@@ -213,7 +213,7 @@ type EnqueueBotUpdatesRequest struct {
 
 func (x *EnqueueBotUpdatesRequest) Reset() {
 	*x = EnqueueBotUpdatesRequest{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -225,7 +225,7 @@ func (x *EnqueueBotUpdatesRequest) String() string {
 func (*EnqueueBotUpdatesRequest) ProtoMessage() {}
 
 func (x *EnqueueBotUpdatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -238,7 +238,7 @@ func (x *EnqueueBotUpdatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBotUpdatesRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueBotUpdatesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *EnqueueBotUpdatesRequest) GetUpdates() []*BotUpdate {
@@ -256,7 +256,7 @@ type EnqueueBotUpdatesResponse struct {
 
 func (x *EnqueueBotUpdatesResponse) Reset() {
 	*x = EnqueueBotUpdatesResponse{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -268,7 +268,7 @@ func (x *EnqueueBotUpdatesResponse) String() string {
 func (*EnqueueBotUpdatesResponse) ProtoMessage() {}
 
 func (x *EnqueueBotUpdatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -281,7 +281,7 @@ func (x *EnqueueBotUpdatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBotUpdatesResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueBotUpdatesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{2}
 }
 
 type PollBotUpdatesRequest struct {
@@ -296,7 +296,7 @@ type PollBotUpdatesRequest struct {
 
 func (x *PollBotUpdatesRequest) Reset() {
 	*x = PollBotUpdatesRequest{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -308,7 +308,7 @@ func (x *PollBotUpdatesRequest) String() string {
 func (*PollBotUpdatesRequest) ProtoMessage() {}
 
 func (x *PollBotUpdatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -321,7 +321,7 @@ func (x *PollBotUpdatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollBotUpdatesRequest.ProtoReflect.Descriptor instead.
 func (*PollBotUpdatesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PollBotUpdatesRequest) GetPollId() uint64 {
@@ -356,7 +356,7 @@ type PollBotUpdatesResponse struct {
 
 func (x *PollBotUpdatesResponse) Reset() {
 	*x = PollBotUpdatesResponse{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -368,7 +368,7 @@ func (x *PollBotUpdatesResponse) String() string {
 func (*PollBotUpdatesResponse) ProtoMessage() {}
 
 func (x *PollBotUpdatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -381,7 +381,7 @@ func (x *PollBotUpdatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollBotUpdatesResponse.ProtoReflect.Descriptor instead.
 func (*PollBotUpdatesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PollBotUpdatesResponse) GetPending() uint32 {
@@ -416,7 +416,7 @@ type ReadBotUpdatesRequest struct {
 
 func (x *ReadBotUpdatesRequest) Reset() {
 	*x = ReadBotUpdatesRequest{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -428,7 +428,7 @@ func (x *ReadBotUpdatesRequest) String() string {
 func (*ReadBotUpdatesRequest) ProtoMessage() {}
 
 func (x *ReadBotUpdatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -441,7 +441,7 @@ func (x *ReadBotUpdatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadBotUpdatesRequest.ProtoReflect.Descriptor instead.
 func (*ReadBotUpdatesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReadBotUpdatesRequest) GetLimit() uint32 {
@@ -476,7 +476,7 @@ type ReadBotUpdatesResponse struct {
 
 func (x *ReadBotUpdatesResponse) Reset() {
 	*x = ReadBotUpdatesResponse{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -488,7 +488,7 @@ func (x *ReadBotUpdatesResponse) String() string {
 func (*ReadBotUpdatesResponse) ProtoMessage() {}
 
 func (x *ReadBotUpdatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -501,7 +501,7 @@ func (x *ReadBotUpdatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadBotUpdatesResponse.ProtoReflect.Descriptor instead.
 func (*ReadBotUpdatesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReadBotUpdatesResponse) GetUpdates() []*BotUpdate {
@@ -534,7 +534,7 @@ type ConfirmBotUpdatesRequest struct {
 
 func (x *ConfirmBotUpdatesRequest) Reset() {
 	*x = ConfirmBotUpdatesRequest{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +546,7 @@ func (x *ConfirmBotUpdatesRequest) String() string {
 func (*ConfirmBotUpdatesRequest) ProtoMessage() {}
 
 func (x *ConfirmBotUpdatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +559,7 @@ func (x *ConfirmBotUpdatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBotUpdatesRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBotUpdatesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ConfirmBotUpdatesRequest) GetIds() []uint64 {
@@ -577,7 +577,7 @@ type ConfirmBotUpdatesResponse struct {
 
 func (x *ConfirmBotUpdatesResponse) Reset() {
 	*x = ConfirmBotUpdatesResponse{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -589,7 +589,7 @@ func (x *ConfirmBotUpdatesResponse) String() string {
 func (*ConfirmBotUpdatesResponse) ProtoMessage() {}
 
 func (x *ConfirmBotUpdatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -602,7 +602,7 @@ func (x *ConfirmBotUpdatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBotUpdatesResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBotUpdatesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{8}
 }
 
 type SetBotWebhookRequest struct {
@@ -616,7 +616,7 @@ type SetBotWebhookRequest struct {
 
 func (x *SetBotWebhookRequest) Reset() {
 	*x = SetBotWebhookRequest{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +628,7 @@ func (x *SetBotWebhookRequest) String() string {
 func (*SetBotWebhookRequest) ProtoMessage() {}
 
 func (x *SetBotWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +641,7 @@ func (x *SetBotWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotWebhookRequest.ProtoReflect.Descriptor instead.
 func (*SetBotWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SetBotWebhookRequest) GetWebhook() *BotWebhook {
@@ -673,7 +673,7 @@ type SetBotWebhookResponse struct {
 
 func (x *SetBotWebhookResponse) Reset() {
 	*x = SetBotWebhookResponse{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -685,7 +685,7 @@ func (x *SetBotWebhookResponse) String() string {
 func (*SetBotWebhookResponse) ProtoMessage() {}
 
 func (x *SetBotWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -698,7 +698,7 @@ func (x *SetBotWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotWebhookResponse.ProtoReflect.Descriptor instead.
 func (*SetBotWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{10}
 }
 
 type RecordBotWebhookFailureRequest struct {
@@ -710,7 +710,7 @@ type RecordBotWebhookFailureRequest struct {
 
 func (x *RecordBotWebhookFailureRequest) Reset() {
 	*x = RecordBotWebhookFailureRequest{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +722,7 @@ func (x *RecordBotWebhookFailureRequest) String() string {
 func (*RecordBotWebhookFailureRequest) ProtoMessage() {}
 
 func (x *RecordBotWebhookFailureRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +735,7 @@ func (x *RecordBotWebhookFailureRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBotWebhookFailureRequest.ProtoReflect.Descriptor instead.
 func (*RecordBotWebhookFailureRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RecordBotWebhookFailureRequest) GetReason() string {
@@ -753,7 +753,7 @@ type RecordBotWebhookFailureResponse struct {
 
 func (x *RecordBotWebhookFailureResponse) Reset() {
 	*x = RecordBotWebhookFailureResponse{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +765,7 @@ func (x *RecordBotWebhookFailureResponse) String() string {
 func (*RecordBotWebhookFailureResponse) ProtoMessage() {}
 
 func (x *RecordBotWebhookFailureResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +778,7 @@ func (x *RecordBotWebhookFailureResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBotWebhookFailureResponse.ProtoReflect.Descriptor instead.
 func (*RecordBotWebhookFailureResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{12}
 }
 
 type MaintainBotQueueRequest struct {
@@ -789,7 +789,7 @@ type MaintainBotQueueRequest struct {
 
 func (x *MaintainBotQueueRequest) Reset() {
 	*x = MaintainBotQueueRequest{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -801,7 +801,7 @@ func (x *MaintainBotQueueRequest) String() string {
 func (*MaintainBotQueueRequest) ProtoMessage() {}
 
 func (x *MaintainBotQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -814,7 +814,7 @@ func (x *MaintainBotQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaintainBotQueueRequest.ProtoReflect.Descriptor instead.
 func (*MaintainBotQueueRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{13}
 }
 
 type MaintainBotQueueResponse struct {
@@ -825,7 +825,7 @@ type MaintainBotQueueResponse struct {
 
 func (x *MaintainBotQueueResponse) Reset() {
 	*x = MaintainBotQueueResponse{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +837,7 @@ func (x *MaintainBotQueueResponse) String() string {
 func (*MaintainBotQueueResponse) ProtoMessage() {}
 
 func (x *MaintainBotQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +850,7 @@ func (x *MaintainBotQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaintainBotQueueResponse.ProtoReflect.Descriptor instead.
 func (*MaintainBotQueueResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{14}
 }
 
 // BotUpdatesPending tells the servers that a bot has updates to deliver. Clients never receive it.
@@ -863,7 +863,7 @@ type BotUpdatesPending struct {
 
 func (x *BotUpdatesPending) Reset() {
 	*x = BotUpdatesPending{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -875,7 +875,7 @@ func (x *BotUpdatesPending) String() string {
 func (*BotUpdatesPending) ProtoMessage() {}
 
 func (x *BotUpdatesPending) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -888,7 +888,7 @@ func (x *BotUpdatesPending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotUpdatesPending.ProtoReflect.Descriptor instead.
 func (*BotUpdatesPending) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BotUpdatesPending) GetWebhook() bool {
@@ -908,7 +908,7 @@ type BotPollStarted struct {
 
 func (x *BotPollStarted) Reset() {
 	*x = BotPollStarted{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -920,7 +920,7 @@ func (x *BotPollStarted) String() string {
 func (*BotPollStarted) ProtoMessage() {}
 
 func (x *BotPollStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -933,7 +933,7 @@ func (x *BotPollStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotPollStarted.ProtoReflect.Descriptor instead.
 func (*BotPollStarted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BotPollStarted) GetPollId() uint64 {
@@ -952,7 +952,7 @@ type BotWebhookChanged struct {
 
 func (x *BotWebhookChanged) Reset() {
 	*x = BotWebhookChanged{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -964,7 +964,7 @@ func (x *BotWebhookChanged) String() string {
 func (*BotWebhookChanged) ProtoMessage() {}
 
 func (x *BotWebhookChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -977,7 +977,7 @@ func (x *BotWebhookChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotWebhookChanged.ProtoReflect.Descriptor instead.
 func (*BotWebhookChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{17}
 }
 
 // BotPaymentUpdateConfirmed tells other features that a bot has confirmed a SUCCESSFUL_PAYMENT update.
@@ -991,7 +991,7 @@ type BotPaymentUpdateConfirmed struct {
 
 func (x *BotPaymentUpdateConfirmed) Reset() {
 	*x = BotPaymentUpdateConfirmed{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1003,7 @@ func (x *BotPaymentUpdateConfirmed) String() string {
 func (*BotPaymentUpdateConfirmed) ProtoMessage() {}
 
 func (x *BotPaymentUpdateConfirmed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1016,7 @@ func (x *BotPaymentUpdateConfirmed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotPaymentUpdateConfirmed.ProtoReflect.Descriptor instead.
 func (*BotPaymentUpdateConfirmed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BotPaymentUpdateConfirmed) GetUpdate() *BotUpdate {
@@ -1042,7 +1042,7 @@ type BotQueue struct {
 
 func (x *BotQueue) Reset() {
 	*x = BotQueue{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1054,7 @@ func (x *BotQueue) String() string {
 func (*BotQueue) ProtoMessage() {}
 
 func (x *BotQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1067,7 @@ func (x *BotQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotQueue.ProtoReflect.Descriptor instead.
 func (*BotQueue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *BotQueue) GetLastId() uint64 {
@@ -1126,7 +1126,7 @@ type BotWebhook struct {
 
 func (x *BotWebhook) Reset() {
 	*x = BotWebhook{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1138,7 @@ func (x *BotWebhook) String() string {
 func (*BotWebhook) ProtoMessage() {}
 
 func (x *BotWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1151,7 @@ func (x *BotWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotWebhook.ProtoReflect.Descriptor instead.
 func (*BotWebhook) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *BotWebhook) GetUrl() string {
@@ -1213,7 +1213,7 @@ type BotUpdate struct {
 
 func (x *BotUpdate) Reset() {
 	*x = BotUpdate{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1225,7 +1225,7 @@ func (x *BotUpdate) String() string {
 func (*BotUpdate) ProtoMessage() {}
 
 func (x *BotUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_botupdates_botupdates_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1238,7 +1238,7 @@ func (x *BotUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotUpdate.ProtoReflect.Descriptor instead.
 func (*BotUpdate) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BotUpdate) GetId() uint64 {
@@ -1339,11 +1339,11 @@ func (x *BotUpdate) GetNewStatus() BotUpdate_Status {
 	return BotUpdate_LEFT
 }
 
-var File_actors_feature_botupdates_botupdates_proto protoreflect.FileDescriptor
+var File_actors_feature_automation_botupdates_botupdates_proto protoreflect.FileDescriptor
 
-const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
+const file_actors_feature_automation_botupdates_botupdates_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/botupdates/botupdates.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"&\n" +
+	"5actors/feature/automation/botupdates/botupdates.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"&\n" +
 	"\x0eBotUpdateTypes\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\"H\n" +
 	"\x18EnqueueBotUpdatesRequest\x12,\n" +
@@ -1459,20 +1459,20 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\x1bto deliver updates to a bot\x1a=чтобы доставлять боту обновления\"\x1e用于向机器人发送更新Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_botupdates_botupdates_proto_rawDescOnce sync.Once
-	file_actors_feature_botupdates_botupdates_proto_rawDescData []byte
+	file_actors_feature_automation_botupdates_botupdates_proto_rawDescOnce sync.Once
+	file_actors_feature_automation_botupdates_botupdates_proto_rawDescData []byte
 )
 
-func file_actors_feature_botupdates_botupdates_proto_rawDescGZIP() []byte {
-	file_actors_feature_botupdates_botupdates_proto_rawDescOnce.Do(func() {
-		file_actors_feature_botupdates_botupdates_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_botupdates_botupdates_proto_rawDesc), len(file_actors_feature_botupdates_botupdates_proto_rawDesc)))
+func file_actors_feature_automation_botupdates_botupdates_proto_rawDescGZIP() []byte {
+	file_actors_feature_automation_botupdates_botupdates_proto_rawDescOnce.Do(func() {
+		file_actors_feature_automation_botupdates_botupdates_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_automation_botupdates_botupdates_proto_rawDesc), len(file_actors_feature_automation_botupdates_botupdates_proto_rawDesc)))
 	})
-	return file_actors_feature_botupdates_botupdates_proto_rawDescData
+	return file_actors_feature_automation_botupdates_botupdates_proto_rawDescData
 }
 
-var file_actors_feature_botupdates_botupdates_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_botupdates_botupdates_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
-var file_actors_feature_botupdates_botupdates_proto_goTypes = []any{
+var file_actors_feature_automation_botupdates_botupdates_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_automation_botupdates_botupdates_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_actors_feature_automation_botupdates_botupdates_proto_goTypes = []any{
 	(BotUpdate_Kind)(0),                     // 0: kith.v1.BotUpdate.Kind
 	(BotUpdate_Status)(0),                   // 1: kith.v1.BotUpdate.Status
 	(*BotUpdateTypes)(nil),                  // 2: kith.v1.BotUpdateTypes
@@ -1498,7 +1498,7 @@ var file_actors_feature_botupdates_botupdates_proto_goTypes = []any{
 	(*BotWebhook)(nil),                      // 22: kith.v1.BotWebhook
 	(*BotUpdate)(nil),                       // 23: kith.v1.BotUpdate
 }
-var file_actors_feature_botupdates_botupdates_proto_depIdxs = []int32{
+var file_actors_feature_automation_botupdates_botupdates_proto_depIdxs = []int32{
 	23, // 0: kith.v1.EnqueueBotUpdatesRequest.updates:type_name -> kith.v1.BotUpdate
 	2,  // 1: kith.v1.PollBotUpdatesRequest.allowed:type_name -> kith.v1.BotUpdateTypes
 	23, // 2: kith.v1.ReadBotUpdatesResponse.updates:type_name -> kith.v1.BotUpdate
@@ -1531,9 +1531,9 @@ var file_actors_feature_botupdates_botupdates_proto_depIdxs = []int32{
 	0,  // [0:11] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_botupdates_botupdates_proto_init() }
-func file_actors_feature_botupdates_botupdates_proto_init() {
-	if File_actors_feature_botupdates_botupdates_proto != nil {
+func init() { file_actors_feature_automation_botupdates_botupdates_proto_init() }
+func file_actors_feature_automation_botupdates_botupdates_proto_init() {
+	if File_actors_feature_automation_botupdates_botupdates_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1541,18 +1541,18 @@ func file_actors_feature_botupdates_botupdates_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_botupdates_botupdates_proto_rawDesc), len(file_actors_feature_botupdates_botupdates_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automation_botupdates_botupdates_proto_rawDesc), len(file_actors_feature_automation_botupdates_botupdates_proto_rawDesc)),
 			NumEnums:      2,
 			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_botupdates_botupdates_proto_goTypes,
-		DependencyIndexes: file_actors_feature_botupdates_botupdates_proto_depIdxs,
-		EnumInfos:         file_actors_feature_botupdates_botupdates_proto_enumTypes,
-		MessageInfos:      file_actors_feature_botupdates_botupdates_proto_msgTypes,
+		GoTypes:           file_actors_feature_automation_botupdates_botupdates_proto_goTypes,
+		DependencyIndexes: file_actors_feature_automation_botupdates_botupdates_proto_depIdxs,
+		EnumInfos:         file_actors_feature_automation_botupdates_botupdates_proto_enumTypes,
+		MessageInfos:      file_actors_feature_automation_botupdates_botupdates_proto_msgTypes,
 	}.Build()
-	File_actors_feature_botupdates_botupdates_proto = out.File
-	file_actors_feature_botupdates_botupdates_proto_goTypes = nil
-	file_actors_feature_botupdates_botupdates_proto_depIdxs = nil
+	File_actors_feature_automation_botupdates_botupdates_proto = out.File
+	file_actors_feature_automation_botupdates_botupdates_proto_goTypes = nil
+	file_actors_feature_automation_botupdates_botupdates_proto_depIdxs = nil
 }

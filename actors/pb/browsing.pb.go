@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/browsing/browsing.proto
+// source: actors/feature/community/browsing/browsing.proto
 
 package pb
 
@@ -34,7 +34,7 @@ type SetFavouriteRequest struct {
 
 func (x *SetFavouriteRequest) Reset() {
 	*x = SetFavouriteRequest{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[0]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -46,7 +46,7 @@ func (x *SetFavouriteRequest) String() string {
 func (*SetFavouriteRequest) ProtoMessage() {}
 
 func (x *SetFavouriteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[0]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -59,7 +59,7 @@ func (x *SetFavouriteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFavouriteRequest.ProtoReflect.Descriptor instead.
 func (*SetFavouriteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SetFavouriteRequest) GetRequestId() string {
@@ -105,7 +105,7 @@ type SetFavouriteResponse struct {
 
 func (x *SetFavouriteResponse) Reset() {
 	*x = SetFavouriteResponse{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[1]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -117,7 +117,7 @@ func (x *SetFavouriteResponse) String() string {
 func (*SetFavouriteResponse) ProtoMessage() {}
 
 func (x *SetFavouriteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[1]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -130,7 +130,7 @@ func (x *SetFavouriteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFavouriteResponse.ProtoReflect.Descriptor instead.
 func (*SetFavouriteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{1}
 }
 
 type ListFavouritesRequest struct {
@@ -141,7 +141,7 @@ type ListFavouritesRequest struct {
 
 func (x *ListFavouritesRequest) Reset() {
 	*x = ListFavouritesRequest{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[2]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -153,7 +153,7 @@ func (x *ListFavouritesRequest) String() string {
 func (*ListFavouritesRequest) ProtoMessage() {}
 
 func (x *ListFavouritesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[2]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -166,7 +166,7 @@ func (x *ListFavouritesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFavouritesRequest.ProtoReflect.Descriptor instead.
 func (*ListFavouritesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{2}
 }
 
 type ListFavouritesResponse struct {
@@ -178,7 +178,7 @@ type ListFavouritesResponse struct {
 
 func (x *ListFavouritesResponse) Reset() {
 	*x = ListFavouritesResponse{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[3]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -190,7 +190,7 @@ func (x *ListFavouritesResponse) String() string {
 func (*ListFavouritesResponse) ProtoMessage() {}
 
 func (x *ListFavouritesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[3]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -203,7 +203,7 @@ func (x *ListFavouritesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFavouritesResponse.ProtoReflect.Descriptor instead.
 func (*ListFavouritesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListFavouritesResponse) GetFavourites() []*Favourite {
@@ -223,7 +223,7 @@ type RecordBrowsingRequest struct {
 
 func (x *RecordBrowsingRequest) Reset() {
 	*x = RecordBrowsingRequest{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[4]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -235,7 +235,7 @@ func (x *RecordBrowsingRequest) String() string {
 func (*RecordBrowsingRequest) ProtoMessage() {}
 
 func (x *RecordBrowsingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[4]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -248,7 +248,7 @@ func (x *RecordBrowsingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBrowsingRequest.ProtoReflect.Descriptor instead.
 func (*RecordBrowsingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RecordBrowsingRequest) GetConversationId() uint64 {
@@ -273,7 +273,7 @@ type RecordBrowsingResponse struct {
 
 func (x *RecordBrowsingResponse) Reset() {
 	*x = RecordBrowsingResponse{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[5]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -285,7 +285,7 @@ func (x *RecordBrowsingResponse) String() string {
 func (*RecordBrowsingResponse) ProtoMessage() {}
 
 func (x *RecordBrowsingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[5]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -298,7 +298,7 @@ func (x *RecordBrowsingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBrowsingResponse.ProtoReflect.Descriptor instead.
 func (*RecordBrowsingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{5}
 }
 
 type ListBrowsedRequest struct {
@@ -309,7 +309,7 @@ type ListBrowsedRequest struct {
 
 func (x *ListBrowsedRequest) Reset() {
 	*x = ListBrowsedRequest{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[6]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -321,7 +321,7 @@ func (x *ListBrowsedRequest) String() string {
 func (*ListBrowsedRequest) ProtoMessage() {}
 
 func (x *ListBrowsedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[6]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -334,7 +334,7 @@ func (x *ListBrowsedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrowsedRequest.ProtoReflect.Descriptor instead.
 func (*ListBrowsedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{6}
 }
 
 type ListBrowsedResponse struct {
@@ -347,7 +347,7 @@ type ListBrowsedResponse struct {
 
 func (x *ListBrowsedResponse) Reset() {
 	*x = ListBrowsedResponse{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[7]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -359,7 +359,7 @@ func (x *ListBrowsedResponse) String() string {
 func (*ListBrowsedResponse) ProtoMessage() {}
 
 func (x *ListBrowsedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[7]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -372,7 +372,7 @@ func (x *ListBrowsedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrowsedResponse.ProtoReflect.Descriptor instead.
 func (*ListBrowsedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListBrowsedResponse) GetRecords() []*BrowsingRecord {
@@ -399,7 +399,7 @@ type PauseBrowsingRequest struct {
 
 func (x *PauseBrowsingRequest) Reset() {
 	*x = PauseBrowsingRequest{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[8]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -411,7 +411,7 @@ func (x *PauseBrowsingRequest) String() string {
 func (*PauseBrowsingRequest) ProtoMessage() {}
 
 func (x *PauseBrowsingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[8]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +424,7 @@ func (x *PauseBrowsingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseBrowsingRequest.ProtoReflect.Descriptor instead.
 func (*PauseBrowsingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PauseBrowsingRequest) GetRequestId() string {
@@ -449,7 +449,7 @@ type PauseBrowsingResponse struct {
 
 func (x *PauseBrowsingResponse) Reset() {
 	*x = PauseBrowsingResponse{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[9]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -461,7 +461,7 @@ func (x *PauseBrowsingResponse) String() string {
 func (*PauseBrowsingResponse) ProtoMessage() {}
 
 func (x *PauseBrowsingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[9]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -474,7 +474,7 @@ func (x *PauseBrowsingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseBrowsingResponse.ProtoReflect.Descriptor instead.
 func (*PauseBrowsingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{9}
 }
 
 type DeleteBrowsedRequest struct {
@@ -488,7 +488,7 @@ type DeleteBrowsedRequest struct {
 
 func (x *DeleteBrowsedRequest) Reset() {
 	*x = DeleteBrowsedRequest{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[10]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +500,7 @@ func (x *DeleteBrowsedRequest) String() string {
 func (*DeleteBrowsedRequest) ProtoMessage() {}
 
 func (x *DeleteBrowsedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[10]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +513,7 @@ func (x *DeleteBrowsedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteBrowsedRequest.ProtoReflect.Descriptor instead.
 func (*DeleteBrowsedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeleteBrowsedRequest) GetConversationId() uint64 {
@@ -545,7 +545,7 @@ type DeleteBrowsedResponse struct {
 
 func (x *DeleteBrowsedResponse) Reset() {
 	*x = DeleteBrowsedResponse{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[11]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +557,7 @@ func (x *DeleteBrowsedResponse) String() string {
 func (*DeleteBrowsedResponse) ProtoMessage() {}
 
 func (x *DeleteBrowsedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[11]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +570,7 @@ func (x *DeleteBrowsedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteBrowsedResponse.ProtoReflect.Descriptor instead.
 func (*DeleteBrowsedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{11}
 }
 
 // FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
@@ -583,7 +583,7 @@ type FavouritesChanged struct {
 
 func (x *FavouritesChanged) Reset() {
 	*x = FavouritesChanged{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[12]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -595,7 +595,7 @@ func (x *FavouritesChanged) String() string {
 func (*FavouritesChanged) ProtoMessage() {}
 
 func (x *FavouritesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[12]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -608,7 +608,7 @@ func (x *FavouritesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FavouritesChanged.ProtoReflect.Descriptor instead.
 func (*FavouritesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{12}
 }
 
 // A Favourite is a reference to a post that the user has saved.
@@ -624,7 +624,7 @@ type Favourite struct {
 
 func (x *Favourite) Reset() {
 	*x = Favourite{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[13]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -636,7 +636,7 @@ func (x *Favourite) String() string {
 func (*Favourite) ProtoMessage() {}
 
 func (x *Favourite) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[13]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -649,7 +649,7 @@ func (x *Favourite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Favourite.ProtoReflect.Descriptor instead.
 func (*Favourite) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Favourite) GetConversationId() uint64 {
@@ -692,7 +692,7 @@ type BrowsingRecord struct {
 
 func (x *BrowsingRecord) Reset() {
 	*x = BrowsingRecord{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[14]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -704,7 +704,7 @@ func (x *BrowsingRecord) String() string {
 func (*BrowsingRecord) ProtoMessage() {}
 
 func (x *BrowsingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[14]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -717,7 +717,7 @@ func (x *BrowsingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrowsingRecord.ProtoReflect.Descriptor instead.
 func (*BrowsingRecord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BrowsingRecord) GetConversationId() uint64 {
@@ -751,7 +751,7 @@ type BrowsingPaused struct {
 
 func (x *BrowsingPaused) Reset() {
 	*x = BrowsingPaused{}
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[15]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -763,7 +763,7 @@ func (x *BrowsingPaused) String() string {
 func (*BrowsingPaused) ProtoMessage() {}
 
 func (x *BrowsingPaused) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[15]
+	mi := &file_actors_feature_community_browsing_browsing_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -776,7 +776,7 @@ func (x *BrowsingPaused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrowsingPaused.ProtoReflect.Descriptor instead.
 func (*BrowsingPaused) Descriptor() ([]byte, []int) {
-	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_browsing_browsing_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BrowsingPaused) GetAt() int64 {
@@ -786,11 +786,11 @@ func (x *BrowsingPaused) GetAt() int64 {
 	return 0
 }
 
-var File_actors_feature_browsing_browsing_proto protoreflect.FileDescriptor
+var File_actors_feature_community_browsing_browsing_proto protoreflect.FileDescriptor
 
-const file_actors_feature_browsing_browsing_proto_rawDesc = "" +
+const file_actors_feature_community_browsing_browsing_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/browsing/browsing.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x9d\x01\n" +
+	"0actors/feature/community/browsing/browsing.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x9d\x01\n" +
 	"\x13SetFavouriteRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
@@ -845,19 +845,19 @@ const file_actors_feature_browsing_browsing_proto_rawDesc = "" +
 	"\x06Delete\x12\x1d.kith.v1.DeleteBrowsedRequest\x1a\x1e.kith.v1.DeleteBrowsedResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_browsing_browsing_proto_rawDescOnce sync.Once
-	file_actors_feature_browsing_browsing_proto_rawDescData []byte
+	file_actors_feature_community_browsing_browsing_proto_rawDescOnce sync.Once
+	file_actors_feature_community_browsing_browsing_proto_rawDescData []byte
 )
 
-func file_actors_feature_browsing_browsing_proto_rawDescGZIP() []byte {
-	file_actors_feature_browsing_browsing_proto_rawDescOnce.Do(func() {
-		file_actors_feature_browsing_browsing_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_browsing_browsing_proto_rawDesc), len(file_actors_feature_browsing_browsing_proto_rawDesc)))
+func file_actors_feature_community_browsing_browsing_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_browsing_browsing_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_browsing_browsing_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_browsing_browsing_proto_rawDesc), len(file_actors_feature_community_browsing_browsing_proto_rawDesc)))
 	})
-	return file_actors_feature_browsing_browsing_proto_rawDescData
+	return file_actors_feature_community_browsing_browsing_proto_rawDescData
 }
 
-var file_actors_feature_browsing_browsing_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
-var file_actors_feature_browsing_browsing_proto_goTypes = []any{
+var file_actors_feature_community_browsing_browsing_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_actors_feature_community_browsing_browsing_proto_goTypes = []any{
 	(*SetFavouriteRequest)(nil),    // 0: kith.v1.SetFavouriteRequest
 	(*SetFavouriteResponse)(nil),   // 1: kith.v1.SetFavouriteResponse
 	(*ListFavouritesRequest)(nil),  // 2: kith.v1.ListFavouritesRequest
@@ -875,7 +875,7 @@ var file_actors_feature_browsing_browsing_proto_goTypes = []any{
 	(*BrowsingRecord)(nil),         // 14: kith.v1.BrowsingRecord
 	(*BrowsingPaused)(nil),         // 15: kith.v1.BrowsingPaused
 }
-var file_actors_feature_browsing_browsing_proto_depIdxs = []int32{
+var file_actors_feature_community_browsing_browsing_proto_depIdxs = []int32{
 	13, // 0: kith.v1.ListFavouritesResponse.favourites:type_name -> kith.v1.Favourite
 	14, // 1: kith.v1.ListBrowsedResponse.records:type_name -> kith.v1.BrowsingRecord
 	0,  // 2: kith.v1.Favourites.Set:input_type -> kith.v1.SetFavouriteRequest
@@ -897,9 +897,9 @@ var file_actors_feature_browsing_browsing_proto_depIdxs = []int32{
 	0,  // [0:2] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_browsing_browsing_proto_init() }
-func file_actors_feature_browsing_browsing_proto_init() {
-	if File_actors_feature_browsing_browsing_proto != nil {
+func init() { file_actors_feature_community_browsing_browsing_proto_init() }
+func file_actors_feature_community_browsing_browsing_proto_init() {
+	if File_actors_feature_community_browsing_browsing_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -907,17 +907,17 @@ func file_actors_feature_browsing_browsing_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_browsing_browsing_proto_rawDesc), len(file_actors_feature_browsing_browsing_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_browsing_browsing_proto_rawDesc), len(file_actors_feature_community_browsing_browsing_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
-		GoTypes:           file_actors_feature_browsing_browsing_proto_goTypes,
-		DependencyIndexes: file_actors_feature_browsing_browsing_proto_depIdxs,
-		MessageInfos:      file_actors_feature_browsing_browsing_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_browsing_browsing_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_browsing_browsing_proto_depIdxs,
+		MessageInfos:      file_actors_feature_community_browsing_browsing_proto_msgTypes,
 	}.Build()
-	File_actors_feature_browsing_browsing_proto = out.File
-	file_actors_feature_browsing_browsing_proto_goTypes = nil
-	file_actors_feature_browsing_browsing_proto_depIdxs = nil
+	File_actors_feature_community_browsing_browsing_proto = out.File
+	file_actors_feature_community_browsing_browsing_proto_goTypes = nil
+	file_actors_feature_community_browsing_browsing_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/calls/calls.proto
+// source: actors/feature/messaging/calls/calls.proto
 
 package pb
 
@@ -52,11 +52,11 @@ func (x CallState_Topology) String() string {
 }
 
 func (CallState_Topology) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_calls_calls_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_messaging_calls_calls_proto_enumTypes[0].Descriptor()
 }
 
 func (CallState_Topology) Type() protoreflect.EnumType {
-	return &file_actors_feature_calls_calls_proto_enumTypes[0]
+	return &file_actors_feature_messaging_calls_calls_proto_enumTypes[0]
 }
 
 func (x CallState_Topology) Number() protoreflect.EnumNumber {
@@ -65,7 +65,7 @@ func (x CallState_Topology) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CallState_Topology.Descriptor instead.
 func (CallState_Topology) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{0, 0}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{0, 0}
 }
 
 type CallParticipant_State int32
@@ -113,11 +113,11 @@ func (x CallParticipant_State) String() string {
 }
 
 func (CallParticipant_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_calls_calls_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_messaging_calls_calls_proto_enumTypes[1].Descriptor()
 }
 
 func (CallParticipant_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_calls_calls_proto_enumTypes[1]
+	return &file_actors_feature_messaging_calls_calls_proto_enumTypes[1]
 }
 
 func (x CallParticipant_State) Number() protoreflect.EnumNumber {
@@ -126,7 +126,7 @@ func (x CallParticipant_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CallParticipant_State.Descriptor instead.
 func (CallParticipant_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{1, 0}
 }
 
 type LeaveCallRequest_Reason int32
@@ -165,11 +165,11 @@ func (x LeaveCallRequest_Reason) String() string {
 }
 
 func (LeaveCallRequest_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_calls_calls_proto_enumTypes[2].Descriptor()
+	return file_actors_feature_messaging_calls_calls_proto_enumTypes[2].Descriptor()
 }
 
 func (LeaveCallRequest_Reason) Type() protoreflect.EnumType {
-	return &file_actors_feature_calls_calls_proto_enumTypes[2]
+	return &file_actors_feature_messaging_calls_calls_proto_enumTypes[2]
 }
 
 func (x LeaveCallRequest_Reason) Number() protoreflect.EnumNumber {
@@ -178,7 +178,7 @@ func (x LeaveCallRequest_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use LeaveCallRequest_Reason.Descriptor instead.
 func (LeaveCallRequest_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{4, 0}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{4, 0}
 }
 
 // CallState describes a call to the conversation's members.
@@ -205,7 +205,7 @@ type CallState struct {
 
 func (x *CallState) Reset() {
 	*x = CallState{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -217,7 +217,7 @@ func (x *CallState) String() string {
 func (*CallState) ProtoMessage() {}
 
 func (x *CallState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -230,7 +230,7 @@ func (x *CallState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallState.ProtoReflect.Descriptor instead.
 func (*CallState) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CallState) GetCallId() uint64 {
@@ -336,7 +336,7 @@ type CallParticipant struct {
 
 func (x *CallParticipant) Reset() {
 	*x = CallParticipant{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -348,7 +348,7 @@ func (x *CallParticipant) String() string {
 func (*CallParticipant) ProtoMessage() {}
 
 func (x *CallParticipant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -361,7 +361,7 @@ func (x *CallParticipant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallParticipant.ProtoReflect.Descriptor instead.
 func (*CallParticipant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *CallParticipant) GetUserId() string {
@@ -400,7 +400,7 @@ type JoinCallRequest struct {
 
 func (x *JoinCallRequest) Reset() {
 	*x = JoinCallRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -412,7 +412,7 @@ func (x *JoinCallRequest) String() string {
 func (*JoinCallRequest) ProtoMessage() {}
 
 func (x *JoinCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -425,7 +425,7 @@ func (x *JoinCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinCallRequest.ProtoReflect.Descriptor instead.
 func (*JoinCallRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *JoinCallRequest) GetConversationId() uint64 {
@@ -473,7 +473,7 @@ type JoinCallResponse struct {
 
 func (x *JoinCallResponse) Reset() {
 	*x = JoinCallResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -485,7 +485,7 @@ func (x *JoinCallResponse) String() string {
 func (*JoinCallResponse) ProtoMessage() {}
 
 func (x *JoinCallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -498,7 +498,7 @@ func (x *JoinCallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinCallResponse.ProtoReflect.Descriptor instead.
 func (*JoinCallResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *JoinCallResponse) GetCall() *CallState {
@@ -527,7 +527,7 @@ type LeaveCallRequest struct {
 
 func (x *LeaveCallRequest) Reset() {
 	*x = LeaveCallRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -539,7 +539,7 @@ func (x *LeaveCallRequest) String() string {
 func (*LeaveCallRequest) ProtoMessage() {}
 
 func (x *LeaveCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -552,7 +552,7 @@ func (x *LeaveCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveCallRequest.ProtoReflect.Descriptor instead.
 func (*LeaveCallRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LeaveCallRequest) GetConversationId() uint64 {
@@ -591,7 +591,7 @@ type LeaveCallResponse struct {
 
 func (x *LeaveCallResponse) Reset() {
 	*x = LeaveCallResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -603,7 +603,7 @@ func (x *LeaveCallResponse) String() string {
 func (*LeaveCallResponse) ProtoMessage() {}
 
 func (x *LeaveCallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -616,7 +616,7 @@ func (x *LeaveCallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveCallResponse.ProtoReflect.Descriptor instead.
 func (*LeaveCallResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{5}
 }
 
 type SignalCallRequest struct {
@@ -632,7 +632,7 @@ type SignalCallRequest struct {
 
 func (x *SignalCallRequest) Reset() {
 	*x = SignalCallRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +644,7 @@ func (x *SignalCallRequest) String() string {
 func (*SignalCallRequest) ProtoMessage() {}
 
 func (x *SignalCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +657,7 @@ func (x *SignalCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalCallRequest.ProtoReflect.Descriptor instead.
 func (*SignalCallRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SignalCallRequest) GetConversationId() uint64 {
@@ -703,7 +703,7 @@ type SignalCallResponse struct {
 
 func (x *SignalCallResponse) Reset() {
 	*x = SignalCallResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -715,7 +715,7 @@ func (x *SignalCallResponse) String() string {
 func (*SignalCallResponse) ProtoMessage() {}
 
 func (x *SignalCallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -728,7 +728,7 @@ func (x *SignalCallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalCallResponse.ProtoReflect.Descriptor instead.
 func (*SignalCallResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{7}
 }
 
 type StayInCallRequest struct {
@@ -741,7 +741,7 @@ type StayInCallRequest struct {
 
 func (x *StayInCallRequest) Reset() {
 	*x = StayInCallRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -753,7 +753,7 @@ func (x *StayInCallRequest) String() string {
 func (*StayInCallRequest) ProtoMessage() {}
 
 func (x *StayInCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -766,7 +766,7 @@ func (x *StayInCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StayInCallRequest.ProtoReflect.Descriptor instead.
 func (*StayInCallRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StayInCallRequest) GetConversationId() uint64 {
@@ -792,7 +792,7 @@ type StayInCallResponse struct {
 
 func (x *StayInCallResponse) Reset() {
 	*x = StayInCallResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -804,7 +804,7 @@ func (x *StayInCallResponse) String() string {
 func (*StayInCallResponse) ProtoMessage() {}
 
 func (x *StayInCallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -817,7 +817,7 @@ func (x *StayInCallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StayInCallResponse.ProtoReflect.Descriptor instead.
 func (*StayInCallResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StayInCallResponse) GetCall() *CallState {
@@ -836,7 +836,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +848,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +861,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetCallRequest) GetConversationId() uint64 {
@@ -880,7 +880,7 @@ type GetCallResponse struct {
 
 func (x *GetCallResponse) Reset() {
 	*x = GetCallResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +892,7 @@ func (x *GetCallResponse) String() string {
 func (*GetCallResponse) ProtoMessage() {}
 
 func (x *GetCallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +905,7 @@ func (x *GetCallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallResponse.ProtoReflect.Descriptor instead.
 func (*GetCallResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetCallResponse) GetCall() *CallState {
@@ -923,7 +923,7 @@ type ListIncomingCallsRequest struct {
 
 func (x *ListIncomingCallsRequest) Reset() {
 	*x = ListIncomingCallsRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -935,7 +935,7 @@ func (x *ListIncomingCallsRequest) String() string {
 func (*ListIncomingCallsRequest) ProtoMessage() {}
 
 func (x *ListIncomingCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -948,7 +948,7 @@ func (x *ListIncomingCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListIncomingCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListIncomingCallsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{12}
 }
 
 type ListIncomingCallsResponse struct {
@@ -961,7 +961,7 @@ type ListIncomingCallsResponse struct {
 
 func (x *ListIncomingCallsResponse) Reset() {
 	*x = ListIncomingCallsResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +973,7 @@ func (x *ListIncomingCallsResponse) String() string {
 func (*ListIncomingCallsResponse) ProtoMessage() {}
 
 func (x *ListIncomingCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +986,7 @@ func (x *ListIncomingCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListIncomingCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListIncomingCallsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListIncomingCallsResponse) GetCalls() []*CallStarted {
@@ -1013,7 +1013,7 @@ type CallServersRequest struct {
 
 func (x *CallServersRequest) Reset() {
 	*x = CallServersRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1025,7 @@ func (x *CallServersRequest) String() string {
 func (*CallServersRequest) ProtoMessage() {}
 
 func (x *CallServersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1038,7 @@ func (x *CallServersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallServersRequest.ProtoReflect.Descriptor instead.
 func (*CallServersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CallServersRequest) GetConversationId() uint64 {
@@ -1068,7 +1068,7 @@ type CallServersResponse struct {
 
 func (x *CallServersResponse) Reset() {
 	*x = CallServersResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1080,7 @@ func (x *CallServersResponse) String() string {
 func (*CallServersResponse) ProtoMessage() {}
 
 func (x *CallServersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1093,7 @@ func (x *CallServersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallServersResponse.ProtoReflect.Descriptor instead.
 func (*CallServersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CallServersResponse) GetIceServers() []*IceServer {
@@ -1143,7 +1143,7 @@ type IceServer struct {
 
 func (x *IceServer) Reset() {
 	*x = IceServer{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1155,7 @@ func (x *IceServer) String() string {
 func (*IceServer) ProtoMessage() {}
 
 func (x *IceServer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1168,7 @@ func (x *IceServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IceServer.ProtoReflect.Descriptor instead.
 func (*IceServer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *IceServer) GetUrls() []string {
@@ -1204,7 +1204,7 @@ type AssignCallRelayRequest struct {
 
 func (x *AssignCallRelayRequest) Reset() {
 	*x = AssignCallRelayRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1216,7 +1216,7 @@ func (x *AssignCallRelayRequest) String() string {
 func (*AssignCallRelayRequest) ProtoMessage() {}
 
 func (x *AssignCallRelayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1229,7 +1229,7 @@ func (x *AssignCallRelayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCallRelayRequest.ProtoReflect.Descriptor instead.
 func (*AssignCallRelayRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AssignCallRelayRequest) GetConversationId() uint64 {
@@ -1271,7 +1271,7 @@ type AssignCallRelayResponse struct {
 
 func (x *AssignCallRelayResponse) Reset() {
 	*x = AssignCallRelayResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1283,7 @@ func (x *AssignCallRelayResponse) String() string {
 func (*AssignCallRelayResponse) ProtoMessage() {}
 
 func (x *AssignCallRelayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1296,7 @@ func (x *AssignCallRelayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCallRelayResponse.ProtoReflect.Descriptor instead.
 func (*AssignCallRelayResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AssignCallRelayResponse) GetRelay() string {
@@ -1328,7 +1328,7 @@ type ExpireCallRequest struct {
 
 func (x *ExpireCallRequest) Reset() {
 	*x = ExpireCallRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1340,7 +1340,7 @@ func (x *ExpireCallRequest) String() string {
 func (*ExpireCallRequest) ProtoMessage() {}
 
 func (x *ExpireCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1353,7 +1353,7 @@ func (x *ExpireCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireCallRequest.ProtoReflect.Descriptor instead.
 func (*ExpireCallRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{19}
 }
 
 type ExpireCallResponse struct {
@@ -1364,7 +1364,7 @@ type ExpireCallResponse struct {
 
 func (x *ExpireCallResponse) Reset() {
 	*x = ExpireCallResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1376,7 +1376,7 @@ func (x *ExpireCallResponse) String() string {
 func (*ExpireCallResponse) ProtoMessage() {}
 
 func (x *ExpireCallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1389,7 +1389,7 @@ func (x *ExpireCallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireCallResponse.ProtoReflect.Descriptor instead.
 func (*ExpireCallResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{20}
 }
 
 type PostCallRecordRequest struct {
@@ -1401,7 +1401,7 @@ type PostCallRecordRequest struct {
 
 func (x *PostCallRecordRequest) Reset() {
 	*x = PostCallRecordRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1413,7 +1413,7 @@ func (x *PostCallRecordRequest) String() string {
 func (*PostCallRecordRequest) ProtoMessage() {}
 
 func (x *PostCallRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1426,7 +1426,7 @@ func (x *PostCallRecordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostCallRecordRequest.ProtoReflect.Descriptor instead.
 func (*PostCallRecordRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PostCallRecordRequest) GetRecord() *CallRecord {
@@ -1444,7 +1444,7 @@ type PostCallRecordResponse struct {
 
 func (x *PostCallRecordResponse) Reset() {
 	*x = PostCallRecordResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1456,7 +1456,7 @@ func (x *PostCallRecordResponse) String() string {
 func (*PostCallRecordResponse) ProtoMessage() {}
 
 func (x *PostCallRecordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1469,7 +1469,7 @@ func (x *PostCallRecordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostCallRecordResponse.ProtoReflect.Descriptor instead.
 func (*PostCallRecordResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{22}
 }
 
 type RingUserRequest struct {
@@ -1482,7 +1482,7 @@ type RingUserRequest struct {
 
 func (x *RingUserRequest) Reset() {
 	*x = RingUserRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1494,7 +1494,7 @@ func (x *RingUserRequest) String() string {
 func (*RingUserRequest) ProtoMessage() {}
 
 func (x *RingUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1507,7 +1507,7 @@ func (x *RingUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingUserRequest.ProtoReflect.Descriptor instead.
 func (*RingUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RingUserRequest) GetCall() *CallStarted {
@@ -1532,7 +1532,7 @@ type RingUserResponse struct {
 
 func (x *RingUserResponse) Reset() {
 	*x = RingUserResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1544,7 +1544,7 @@ func (x *RingUserResponse) String() string {
 func (*RingUserResponse) ProtoMessage() {}
 
 func (x *RingUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1557,7 +1557,7 @@ func (x *RingUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingUserResponse.ProtoReflect.Descriptor instead.
 func (*RingUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{24}
 }
 
 type StopRingingRequest struct {
@@ -1569,7 +1569,7 @@ type StopRingingRequest struct {
 
 func (x *StopRingingRequest) Reset() {
 	*x = StopRingingRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1581,7 @@ func (x *StopRingingRequest) String() string {
 func (*StopRingingRequest) ProtoMessage() {}
 
 func (x *StopRingingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1594,7 @@ func (x *StopRingingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopRingingRequest.ProtoReflect.Descriptor instead.
 func (*StopRingingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StopRingingRequest) GetStopped() *CallRingingStopped {
@@ -1612,7 +1612,7 @@ type StopRingingResponse struct {
 
 func (x *StopRingingResponse) Reset() {
 	*x = StopRingingResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1624,7 @@ func (x *StopRingingResponse) String() string {
 func (*StopRingingResponse) ProtoMessage() {}
 
 func (x *StopRingingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1637,7 @@ func (x *StopRingingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopRingingResponse.ProtoReflect.Descriptor instead.
 func (*StopRingingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{26}
 }
 
 type MayConnectCallRequest struct {
@@ -1650,7 +1650,7 @@ type MayConnectCallRequest struct {
 
 func (x *MayConnectCallRequest) Reset() {
 	*x = MayConnectCallRequest{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1662,7 @@ func (x *MayConnectCallRequest) String() string {
 func (*MayConnectCallRequest) ProtoMessage() {}
 
 func (x *MayConnectCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1675,7 @@ func (x *MayConnectCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayConnectCallRequest.ProtoReflect.Descriptor instead.
 func (*MayConnectCallRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MayConnectCallRequest) GetUserId() string {
@@ -1701,7 +1701,7 @@ type MayConnectCallResponse struct {
 
 func (x *MayConnectCallResponse) Reset() {
 	*x = MayConnectCallResponse{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1713,7 +1713,7 @@ func (x *MayConnectCallResponse) String() string {
 func (*MayConnectCallResponse) ProtoMessage() {}
 
 func (x *MayConnectCallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,7 +1726,7 @@ func (x *MayConnectCallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayConnectCallResponse.ProtoReflect.Descriptor instead.
 func (*MayConnectCallResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MayConnectCallResponse) GetAllowed() bool {
@@ -1746,7 +1746,7 @@ type CallChanged struct {
 
 func (x *CallChanged) Reset() {
 	*x = CallChanged{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +1758,7 @@ func (x *CallChanged) String() string {
 func (*CallChanged) ProtoMessage() {}
 
 func (x *CallChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +1771,7 @@ func (x *CallChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChanged.ProtoReflect.Descriptor instead.
 func (*CallChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CallChanged) GetCall() *CallState {
@@ -1795,7 +1795,7 @@ type CallSignaled struct {
 
 func (x *CallSignaled) Reset() {
 	*x = CallSignaled{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1807,7 +1807,7 @@ func (x *CallSignaled) String() string {
 func (*CallSignaled) ProtoMessage() {}
 
 func (x *CallSignaled) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1820,7 +1820,7 @@ func (x *CallSignaled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSignaled.ProtoReflect.Descriptor instead.
 func (*CallSignaled) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CallSignaled) GetCallId() uint64 {
@@ -1871,7 +1871,7 @@ type CallStarted struct {
 
 func (x *CallStarted) Reset() {
 	*x = CallStarted{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1883,7 +1883,7 @@ func (x *CallStarted) String() string {
 func (*CallStarted) ProtoMessage() {}
 
 func (x *CallStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1896,7 +1896,7 @@ func (x *CallStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStarted.ProtoReflect.Descriptor instead.
 func (*CallStarted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CallStarted) GetConversationId() uint64 {
@@ -1939,7 +1939,7 @@ type CallRingingStopped struct {
 
 func (x *CallRingingStopped) Reset() {
 	*x = CallRingingStopped{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1951,7 +1951,7 @@ func (x *CallRingingStopped) String() string {
 func (*CallRingingStopped) ProtoMessage() {}
 
 func (x *CallRingingStopped) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1964,7 +1964,7 @@ func (x *CallRingingStopped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRingingStopped.ProtoReflect.Descriptor instead.
 func (*CallRingingStopped) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CallRingingStopped) GetConversationId() uint64 {
@@ -2011,7 +2011,7 @@ type CurrentCall struct {
 
 func (x *CurrentCall) Reset() {
 	*x = CurrentCall{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2023,7 +2023,7 @@ func (x *CurrentCall) String() string {
 func (*CurrentCall) ProtoMessage() {}
 
 func (x *CurrentCall) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2036,7 +2036,7 @@ func (x *CurrentCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CurrentCall.ProtoReflect.Descriptor instead.
 func (*CurrentCall) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CurrentCall) GetId() uint64 {
@@ -2148,7 +2148,7 @@ type LastCall struct {
 
 func (x *LastCall) Reset() {
 	*x = LastCall{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2160,7 @@ func (x *LastCall) String() string {
 func (*LastCall) ProtoMessage() {}
 
 func (x *LastCall) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2173,7 @@ func (x *LastCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastCall.ProtoReflect.Descriptor instead.
 func (*LastCall) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LastCall) GetId() uint64 {
@@ -2201,7 +2201,7 @@ type IncomingCall struct {
 
 func (x *IncomingCall) Reset() {
 	*x = IncomingCall{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2213,7 +2213,7 @@ func (x *IncomingCall) String() string {
 func (*IncomingCall) ProtoMessage() {}
 
 func (x *IncomingCall) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2226,7 +2226,7 @@ func (x *IncomingCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncomingCall.ProtoReflect.Descriptor instead.
 func (*IncomingCall) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *IncomingCall) GetCall() *CallStarted {
@@ -2254,7 +2254,7 @@ type UnansweredCalls struct {
 
 func (x *UnansweredCalls) Reset() {
 	*x = UnansweredCalls{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2266,7 +2266,7 @@ func (x *UnansweredCalls) String() string {
 func (*UnansweredCalls) ProtoMessage() {}
 
 func (x *UnansweredCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2279,7 +2279,7 @@ func (x *UnansweredCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnansweredCalls.ProtoReflect.Descriptor instead.
 func (*UnansweredCalls) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UnansweredCalls) GetCount() uint32 {
@@ -2309,7 +2309,7 @@ type CurrentCall_Participant struct {
 
 func (x *CurrentCall_Participant) Reset() {
 	*x = CurrentCall_Participant{}
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +2321,7 @@ func (x *CurrentCall_Participant) String() string {
 func (*CurrentCall_Participant) ProtoMessage() {}
 
 func (x *CurrentCall_Participant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_calls_calls_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_calls_calls_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +2334,7 @@ func (x *CurrentCall_Participant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CurrentCall_Participant.ProtoReflect.Descriptor instead.
 func (*CurrentCall_Participant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_calls_calls_proto_rawDescGZIP(), []int{33, 0}
+	return file_actors_feature_messaging_calls_calls_proto_rawDescGZIP(), []int{33, 0}
 }
 
 func (x *CurrentCall_Participant) GetMember() uint32 {
@@ -2372,11 +2372,11 @@ func (x *CurrentCall_Participant) GetExpiresAt() int64 {
 	return 0
 }
 
-var File_actors_feature_calls_calls_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_calls_calls_proto protoreflect.FileDescriptor
 
-const file_actors_feature_calls_calls_proto_rawDesc = "" +
+const file_actors_feature_messaging_calls_calls_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/calls/calls.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa2\x04\n" +
+	"*actors/feature/messaging/calls/calls.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa2\x04\n" +
 	"\tCallState\x12\x17\n" +
 	"\acall_id\x18\x01 \x01(\x04R\x06callId\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12\x14\n" +
@@ -2580,20 +2580,20 @@ const file_actors_feature_calls_calls_proto_rawDesc = "" +
 	"\"to limit repeated unanswered calls\x1aWчтобы ограничивать повторные звонки без ответа\"'限制反复拨打无人接听的通话Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_calls_calls_proto_rawDescOnce sync.Once
-	file_actors_feature_calls_calls_proto_rawDescData []byte
+	file_actors_feature_messaging_calls_calls_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_calls_calls_proto_rawDescData []byte
 )
 
-func file_actors_feature_calls_calls_proto_rawDescGZIP() []byte {
-	file_actors_feature_calls_calls_proto_rawDescOnce.Do(func() {
-		file_actors_feature_calls_calls_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_calls_calls_proto_rawDesc), len(file_actors_feature_calls_calls_proto_rawDesc)))
+func file_actors_feature_messaging_calls_calls_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_calls_calls_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_calls_calls_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_calls_calls_proto_rawDesc), len(file_actors_feature_messaging_calls_calls_proto_rawDesc)))
 	})
-	return file_actors_feature_calls_calls_proto_rawDescData
+	return file_actors_feature_messaging_calls_calls_proto_rawDescData
 }
 
-var file_actors_feature_calls_calls_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_calls_calls_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
-var file_actors_feature_calls_calls_proto_goTypes = []any{
+var file_actors_feature_messaging_calls_calls_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_messaging_calls_calls_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_actors_feature_messaging_calls_calls_proto_goTypes = []any{
 	(CallState_Topology)(0),           // 0: kith.v1.CallState.Topology
 	(CallParticipant_State)(0),        // 1: kith.v1.CallParticipant.State
 	(LeaveCallRequest_Reason)(0),      // 2: kith.v1.LeaveCallRequest.Reason
@@ -2638,7 +2638,7 @@ var file_actors_feature_calls_calls_proto_goTypes = []any{
 	(CallRecord_Outcome)(0),           // 41: kith.v1.CallRecord.Outcome
 	(*CallRecord)(nil),                // 42: kith.v1.CallRecord
 }
-var file_actors_feature_calls_calls_proto_depIdxs = []int32{
+var file_actors_feature_messaging_calls_calls_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.CallState.participants:type_name -> kith.v1.CallParticipant
 	0,  // 1: kith.v1.CallState.topology:type_name -> kith.v1.CallState.Topology
 	41, // 2: kith.v1.CallState.outcome:type_name -> kith.v1.CallRecord.Outcome
@@ -2692,29 +2692,29 @@ var file_actors_feature_calls_calls_proto_depIdxs = []int32{
 	0,  // [0:20] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_calls_calls_proto_init() }
-func file_actors_feature_calls_calls_proto_init() {
-	if File_actors_feature_calls_calls_proto != nil {
+func init() { file_actors_feature_messaging_calls_calls_proto_init() }
+func file_actors_feature_messaging_calls_calls_proto_init() {
+	if File_actors_feature_messaging_calls_calls_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_calls_calls_proto_rawDesc), len(file_actors_feature_calls_calls_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_calls_calls_proto_rawDesc), len(file_actors_feature_messaging_calls_calls_proto_rawDesc)),
 			NumEnums:      3,
 			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_calls_calls_proto_goTypes,
-		DependencyIndexes: file_actors_feature_calls_calls_proto_depIdxs,
-		EnumInfos:         file_actors_feature_calls_calls_proto_enumTypes,
-		MessageInfos:      file_actors_feature_calls_calls_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_calls_calls_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_calls_calls_proto_depIdxs,
+		EnumInfos:         file_actors_feature_messaging_calls_calls_proto_enumTypes,
+		MessageInfos:      file_actors_feature_messaging_calls_calls_proto_msgTypes,
 	}.Build()
-	File_actors_feature_calls_calls_proto = out.File
-	file_actors_feature_calls_calls_proto_goTypes = nil
-	file_actors_feature_calls_calls_proto_depIdxs = nil
+	File_actors_feature_messaging_calls_calls_proto = out.File
+	file_actors_feature_messaging_calls_calls_proto_goTypes = nil
+	file_actors_feature_messaging_calls_calls_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/sponsored/campaigns.proto
+// source: actors/feature/billing/sponsored/campaigns.proto
 
 package pb
 
@@ -66,11 +66,11 @@ func (x CampaignItem_Status) String() string {
 }
 
 func (CampaignItem_Status) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_sponsored_campaigns_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_billing_sponsored_campaigns_proto_enumTypes[0].Descriptor()
 }
 
 func (CampaignItem_Status) Type() protoreflect.EnumType {
-	return &file_actors_feature_sponsored_campaigns_proto_enumTypes[0]
+	return &file_actors_feature_billing_sponsored_campaigns_proto_enumTypes[0]
 }
 
 func (x CampaignItem_Status) Number() protoreflect.EnumNumber {
@@ -79,7 +79,7 @@ func (x CampaignItem_Status) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CampaignItem_Status.Descriptor instead.
 func (CampaignItem_Status) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{1, 0}
 }
 
 // A Campaign is an ad and its targeting rules. An empty rule matches everything.
@@ -103,7 +103,7 @@ type Campaign struct {
 
 func (x *Campaign) Reset() {
 	*x = Campaign{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[0]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -115,7 +115,7 @@ func (x *Campaign) String() string {
 func (*Campaign) ProtoMessage() {}
 
 func (x *Campaign) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[0]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -128,7 +128,7 @@ func (x *Campaign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Campaign.ProtoReflect.Descriptor instead.
 func (*Campaign) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Campaign) GetAdvertiser() string {
@@ -219,7 +219,7 @@ type CampaignItem struct {
 
 func (x *CampaignItem) Reset() {
 	*x = CampaignItem{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[1]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -231,7 +231,7 @@ func (x *CampaignItem) String() string {
 func (*CampaignItem) ProtoMessage() {}
 
 func (x *CampaignItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[1]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -244,7 +244,7 @@ func (x *CampaignItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignItem.ProtoReflect.Descriptor instead.
 func (*CampaignItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *CampaignItem) GetId() uint64 {
@@ -277,7 +277,7 @@ type CreateCampaignRequest struct {
 
 func (x *CreateCampaignRequest) Reset() {
 	*x = CreateCampaignRequest{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[2]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -289,7 +289,7 @@ func (x *CreateCampaignRequest) String() string {
 func (*CreateCampaignRequest) ProtoMessage() {}
 
 func (x *CreateCampaignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[2]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -302,7 +302,7 @@ func (x *CreateCampaignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateCampaignRequest.ProtoReflect.Descriptor instead.
 func (*CreateCampaignRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateCampaignRequest) GetCampaign() *Campaign {
@@ -321,7 +321,7 @@ type CreateCampaignResponse struct {
 
 func (x *CreateCampaignResponse) Reset() {
 	*x = CreateCampaignResponse{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[3]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -333,7 +333,7 @@ func (x *CreateCampaignResponse) String() string {
 func (*CreateCampaignResponse) ProtoMessage() {}
 
 func (x *CreateCampaignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[3]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -346,7 +346,7 @@ func (x *CreateCampaignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateCampaignResponse.ProtoReflect.Descriptor instead.
 func (*CreateCampaignResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateCampaignResponse) GetId() uint64 {
@@ -366,7 +366,7 @@ type PauseCampaignRequest struct {
 
 func (x *PauseCampaignRequest) Reset() {
 	*x = PauseCampaignRequest{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[4]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -378,7 +378,7 @@ func (x *PauseCampaignRequest) String() string {
 func (*PauseCampaignRequest) ProtoMessage() {}
 
 func (x *PauseCampaignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[4]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -391,7 +391,7 @@ func (x *PauseCampaignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCampaignRequest.ProtoReflect.Descriptor instead.
 func (*PauseCampaignRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PauseCampaignRequest) GetId() uint64 {
@@ -416,7 +416,7 @@ type PauseCampaignResponse struct {
 
 func (x *PauseCampaignResponse) Reset() {
 	*x = PauseCampaignResponse{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[5]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -428,7 +428,7 @@ func (x *PauseCampaignResponse) String() string {
 func (*PauseCampaignResponse) ProtoMessage() {}
 
 func (x *PauseCampaignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[5]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -441,7 +441,7 @@ func (x *PauseCampaignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCampaignResponse.ProtoReflect.Descriptor instead.
 func (*PauseCampaignResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{5}
 }
 
 type DeleteCampaignRequest struct {
@@ -453,7 +453,7 @@ type DeleteCampaignRequest struct {
 
 func (x *DeleteCampaignRequest) Reset() {
 	*x = DeleteCampaignRequest{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[6]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +465,7 @@ func (x *DeleteCampaignRequest) String() string {
 func (*DeleteCampaignRequest) ProtoMessage() {}
 
 func (x *DeleteCampaignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[6]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +478,7 @@ func (x *DeleteCampaignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCampaignRequest.ProtoReflect.Descriptor instead.
 func (*DeleteCampaignRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DeleteCampaignRequest) GetId() uint64 {
@@ -496,7 +496,7 @@ type DeleteCampaignResponse struct {
 
 func (x *DeleteCampaignResponse) Reset() {
 	*x = DeleteCampaignResponse{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[7]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -508,7 +508,7 @@ func (x *DeleteCampaignResponse) String() string {
 func (*DeleteCampaignResponse) ProtoMessage() {}
 
 func (x *DeleteCampaignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[7]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -521,7 +521,7 @@ func (x *DeleteCampaignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCampaignResponse.ProtoReflect.Descriptor instead.
 func (*DeleteCampaignResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{7}
 }
 
 type ListCampaignsRequest struct {
@@ -532,7 +532,7 @@ type ListCampaignsRequest struct {
 
 func (x *ListCampaignsRequest) Reset() {
 	*x = ListCampaignsRequest{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[8]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -544,7 +544,7 @@ func (x *ListCampaignsRequest) String() string {
 func (*ListCampaignsRequest) ProtoMessage() {}
 
 func (x *ListCampaignsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[8]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -557,7 +557,7 @@ func (x *ListCampaignsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCampaignsRequest.ProtoReflect.Descriptor instead.
 func (*ListCampaignsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{8}
 }
 
 type ListCampaignsResponse struct {
@@ -571,7 +571,7 @@ type ListCampaignsResponse struct {
 
 func (x *ListCampaignsResponse) Reset() {
 	*x = ListCampaignsResponse{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[9]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +583,7 @@ func (x *ListCampaignsResponse) String() string {
 func (*ListCampaignsResponse) ProtoMessage() {}
 
 func (x *ListCampaignsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[9]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +596,7 @@ func (x *ListCampaignsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCampaignsResponse.ProtoReflect.Descriptor instead.
 func (*ListCampaignsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListCampaignsResponse) GetItems() []*CampaignItem {
@@ -629,7 +629,7 @@ type AddCampaignCountsRequest struct {
 
 func (x *AddCampaignCountsRequest) Reset() {
 	*x = AddCampaignCountsRequest{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[10]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -641,7 +641,7 @@ func (x *AddCampaignCountsRequest) String() string {
 func (*AddCampaignCountsRequest) ProtoMessage() {}
 
 func (x *AddCampaignCountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[10]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +654,7 @@ func (x *AddCampaignCountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCampaignCountsRequest.ProtoReflect.Descriptor instead.
 func (*AddCampaignCountsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AddCampaignCountsRequest) GetEntries() []*AddCampaignCountsRequest_Entry {
@@ -672,7 +672,7 @@ type AddCampaignCountsResponse struct {
 
 func (x *AddCampaignCountsResponse) Reset() {
 	*x = AddCampaignCountsResponse{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[11]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -684,7 +684,7 @@ func (x *AddCampaignCountsResponse) String() string {
 func (*AddCampaignCountsResponse) ProtoMessage() {}
 
 func (x *AddCampaignCountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[11]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -697,7 +697,7 @@ func (x *AddCampaignCountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCampaignCountsResponse.ProtoReflect.Descriptor instead.
 func (*AddCampaignCountsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{11}
 }
 
 type CampaignStatsRequest struct {
@@ -709,7 +709,7 @@ type CampaignStatsRequest struct {
 
 func (x *CampaignStatsRequest) Reset() {
 	*x = CampaignStatsRequest{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[12]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -721,7 +721,7 @@ func (x *CampaignStatsRequest) String() string {
 func (*CampaignStatsRequest) ProtoMessage() {}
 
 func (x *CampaignStatsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[12]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -734,7 +734,7 @@ func (x *CampaignStatsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignStatsRequest.ProtoReflect.Descriptor instead.
 func (*CampaignStatsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CampaignStatsRequest) GetId() uint64 {
@@ -754,7 +754,7 @@ type CampaignStatsResponse struct {
 
 func (x *CampaignStatsResponse) Reset() {
 	*x = CampaignStatsResponse{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[13]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +766,7 @@ func (x *CampaignStatsResponse) String() string {
 func (*CampaignStatsResponse) ProtoMessage() {}
 
 func (x *CampaignStatsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[13]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +779,7 @@ func (x *CampaignStatsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignStatsResponse.ProtoReflect.Descriptor instead.
 func (*CampaignStatsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CampaignStatsResponse) GetDays() []*CampaignStatsResponse_Day {
@@ -806,7 +806,7 @@ type AddCampaignAudienceRequest struct {
 
 func (x *AddCampaignAudienceRequest) Reset() {
 	*x = AddCampaignAudienceRequest{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[14]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -818,7 +818,7 @@ func (x *AddCampaignAudienceRequest) String() string {
 func (*AddCampaignAudienceRequest) ProtoMessage() {}
 
 func (x *AddCampaignAudienceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[14]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -831,7 +831,7 @@ func (x *AddCampaignAudienceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCampaignAudienceRequest.ProtoReflect.Descriptor instead.
 func (*AddCampaignAudienceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AddCampaignAudienceRequest) GetId() uint64 {
@@ -856,7 +856,7 @@ type AddCampaignAudienceResponse struct {
 
 func (x *AddCampaignAudienceResponse) Reset() {
 	*x = AddCampaignAudienceResponse{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[15]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -868,7 +868,7 @@ func (x *AddCampaignAudienceResponse) String() string {
 func (*AddCampaignAudienceResponse) ProtoMessage() {}
 
 func (x *AddCampaignAudienceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[15]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -881,7 +881,7 @@ func (x *AddCampaignAudienceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCampaignAudienceResponse.ProtoReflect.Descriptor instead.
 func (*AddCampaignAudienceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{15}
 }
 
 type MatchAudienceNumberRequest struct {
@@ -894,7 +894,7 @@ type MatchAudienceNumberRequest struct {
 
 func (x *MatchAudienceNumberRequest) Reset() {
 	*x = MatchAudienceNumberRequest{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[16]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +906,7 @@ func (x *MatchAudienceNumberRequest) String() string {
 func (*MatchAudienceNumberRequest) ProtoMessage() {}
 
 func (x *MatchAudienceNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[16]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +919,7 @@ func (x *MatchAudienceNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchAudienceNumberRequest.ProtoReflect.Descriptor instead.
 func (*MatchAudienceNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MatchAudienceNumberRequest) GetNumber() string {
@@ -945,7 +945,7 @@ type MatchAudienceNumberResponse struct {
 
 func (x *MatchAudienceNumberResponse) Reset() {
 	*x = MatchAudienceNumberResponse{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[17]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +957,7 @@ func (x *MatchAudienceNumberResponse) String() string {
 func (*MatchAudienceNumberResponse) ProtoMessage() {}
 
 func (x *MatchAudienceNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[17]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +970,7 @@ func (x *MatchAudienceNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchAudienceNumberResponse.ProtoReflect.Descriptor instead.
 func (*MatchAudienceNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MatchAudienceNumberResponse) GetUserId() string {
@@ -991,7 +991,7 @@ type JoinAudienceRequest struct {
 
 func (x *JoinAudienceRequest) Reset() {
 	*x = JoinAudienceRequest{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[18]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1003,7 @@ func (x *JoinAudienceRequest) String() string {
 func (*JoinAudienceRequest) ProtoMessage() {}
 
 func (x *JoinAudienceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[18]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1016,7 @@ func (x *JoinAudienceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinAudienceRequest.ProtoReflect.Descriptor instead.
 func (*JoinAudienceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *JoinAudienceRequest) GetCampaignId() uint64 {
@@ -1048,7 +1048,7 @@ type JoinAudienceResponse struct {
 
 func (x *JoinAudienceResponse) Reset() {
 	*x = JoinAudienceResponse{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[19]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1060,7 +1060,7 @@ func (x *JoinAudienceResponse) String() string {
 func (*JoinAudienceResponse) ProtoMessage() {}
 
 func (x *JoinAudienceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[19]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1073,7 +1073,7 @@ func (x *JoinAudienceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinAudienceResponse.ProtoReflect.Descriptor instead.
 func (*JoinAudienceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{19}
 }
 
 // A StoredCampaign is a campaign and its mutable state.
@@ -1088,7 +1088,7 @@ type StoredCampaign struct {
 
 func (x *StoredCampaign) Reset() {
 	*x = StoredCampaign{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[20]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1100,7 +1100,7 @@ func (x *StoredCampaign) String() string {
 func (*StoredCampaign) ProtoMessage() {}
 
 func (x *StoredCampaign) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[20]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1113,7 +1113,7 @@ func (x *StoredCampaign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCampaign.ProtoReflect.Descriptor instead.
 func (*StoredCampaign) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StoredCampaign) GetCampaign() *Campaign {
@@ -1147,7 +1147,7 @@ type LastCampaign struct {
 
 func (x *LastCampaign) Reset() {
 	*x = LastCampaign{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[21]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1159,7 +1159,7 @@ func (x *LastCampaign) String() string {
 func (*LastCampaign) ProtoMessage() {}
 
 func (x *LastCampaign) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[21]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1172,7 +1172,7 @@ func (x *LastCampaign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastCampaign.ProtoReflect.Descriptor instead.
 func (*LastCampaign) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LastCampaign) GetId() uint64 {
@@ -1194,7 +1194,7 @@ type CampaignCounts struct {
 
 func (x *CampaignCounts) Reset() {
 	*x = CampaignCounts{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[22]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1206,7 +1206,7 @@ func (x *CampaignCounts) String() string {
 func (*CampaignCounts) ProtoMessage() {}
 
 func (x *CampaignCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[22]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +1219,7 @@ func (x *CampaignCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignCounts.ProtoReflect.Descriptor instead.
 func (*CampaignCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CampaignCounts) GetViews() uint64 {
@@ -1253,7 +1253,7 @@ type AddCampaignCountsRequest_Entry struct {
 
 func (x *AddCampaignCountsRequest_Entry) Reset() {
 	*x = AddCampaignCountsRequest_Entry{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[23]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1265,7 +1265,7 @@ func (x *AddCampaignCountsRequest_Entry) String() string {
 func (*AddCampaignCountsRequest_Entry) ProtoMessage() {}
 
 func (x *AddCampaignCountsRequest_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[23]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1278,7 +1278,7 @@ func (x *AddCampaignCountsRequest_Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCampaignCountsRequest_Entry.ProtoReflect.Descriptor instead.
 func (*AddCampaignCountsRequest_Entry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{10, 0}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{10, 0}
 }
 
 func (x *AddCampaignCountsRequest_Entry) GetId() uint64 {
@@ -1305,7 +1305,7 @@ type CampaignStatsResponse_Day struct {
 
 func (x *CampaignStatsResponse_Day) Reset() {
 	*x = CampaignStatsResponse_Day{}
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[24]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1317,7 +1317,7 @@ func (x *CampaignStatsResponse_Day) String() string {
 func (*CampaignStatsResponse_Day) ProtoMessage() {}
 
 func (x *CampaignStatsResponse_Day) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_campaigns_proto_msgTypes[24]
+	mi := &file_actors_feature_billing_sponsored_campaigns_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1330,7 +1330,7 @@ func (x *CampaignStatsResponse_Day) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignStatsResponse_Day.ProtoReflect.Descriptor instead.
 func (*CampaignStatsResponse_Day) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_campaigns_proto_rawDescGZIP(), []int{13, 0}
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP(), []int{13, 0}
 }
 
 func (x *CampaignStatsResponse_Day) GetDate() string {
@@ -1347,11 +1347,11 @@ func (x *CampaignStatsResponse_Day) GetCounts() *CampaignCounts {
 	return nil
 }
 
-var File_actors_feature_sponsored_campaigns_proto protoreflect.FileDescriptor
+var File_actors_feature_billing_sponsored_campaigns_proto protoreflect.FileDescriptor
 
-const file_actors_feature_sponsored_campaigns_proto_rawDesc = "" +
+const file_actors_feature_billing_sponsored_campaigns_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/sponsored/campaigns.proto\x12\akith.v1\x1a(actors/feature/sponsored/sponsored.proto\x1a\x17actors/pb/options.proto\"\xea\x02\n" +
+	"0actors/feature/billing/sponsored/campaigns.proto\x12\akith.v1\x1a0actors/feature/billing/sponsored/sponsored.proto\x1a\x17actors/pb/options.proto\"\xea\x02\n" +
 	"\bCampaign\x12\x1e\n" +
 	"\n" +
 	"advertiser\x18\x01 \x01(\tR\n" +
@@ -1454,20 +1454,20 @@ const file_actors_feature_sponsored_campaigns_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_sponsored_campaigns_proto_rawDescOnce sync.Once
-	file_actors_feature_sponsored_campaigns_proto_rawDescData []byte
+	file_actors_feature_billing_sponsored_campaigns_proto_rawDescOnce sync.Once
+	file_actors_feature_billing_sponsored_campaigns_proto_rawDescData []byte
 )
 
-func file_actors_feature_sponsored_campaigns_proto_rawDescGZIP() []byte {
-	file_actors_feature_sponsored_campaigns_proto_rawDescOnce.Do(func() {
-		file_actors_feature_sponsored_campaigns_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_sponsored_campaigns_proto_rawDesc), len(file_actors_feature_sponsored_campaigns_proto_rawDesc)))
+func file_actors_feature_billing_sponsored_campaigns_proto_rawDescGZIP() []byte {
+	file_actors_feature_billing_sponsored_campaigns_proto_rawDescOnce.Do(func() {
+		file_actors_feature_billing_sponsored_campaigns_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_billing_sponsored_campaigns_proto_rawDesc), len(file_actors_feature_billing_sponsored_campaigns_proto_rawDesc)))
 	})
-	return file_actors_feature_sponsored_campaigns_proto_rawDescData
+	return file_actors_feature_billing_sponsored_campaigns_proto_rawDescData
 }
 
-var file_actors_feature_sponsored_campaigns_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_sponsored_campaigns_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
-var file_actors_feature_sponsored_campaigns_proto_goTypes = []any{
+var file_actors_feature_billing_sponsored_campaigns_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_billing_sponsored_campaigns_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_actors_feature_billing_sponsored_campaigns_proto_goTypes = []any{
 	(CampaignItem_Status)(0),               // 0: kith.v1.CampaignItem.Status
 	(*Campaign)(nil),                       // 1: kith.v1.Campaign
 	(*CampaignItem)(nil),                   // 2: kith.v1.CampaignItem
@@ -1496,7 +1496,7 @@ var file_actors_feature_sponsored_campaigns_proto_goTypes = []any{
 	(*CampaignStatsResponse_Day)(nil),      // 25: kith.v1.CampaignStatsResponse.Day
 	(ChannelTopic_Topic)(0),                // 26: kith.v1.ChannelTopic.Topic
 }
-var file_actors_feature_sponsored_campaigns_proto_depIdxs = []int32{
+var file_actors_feature_billing_sponsored_campaigns_proto_depIdxs = []int32{
 	26, // 0: kith.v1.Campaign.topics:type_name -> kith.v1.ChannelTopic.Topic
 	1,  // 1: kith.v1.CampaignItem.campaign:type_name -> kith.v1.Campaign
 	0,  // 2: kith.v1.CampaignItem.status:type_name -> kith.v1.CampaignItem.Status
@@ -1532,29 +1532,29 @@ var file_actors_feature_sponsored_campaigns_proto_depIdxs = []int32{
 	0,  // [0:10] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_sponsored_campaigns_proto_init() }
-func file_actors_feature_sponsored_campaigns_proto_init() {
-	if File_actors_feature_sponsored_campaigns_proto != nil {
+func init() { file_actors_feature_billing_sponsored_campaigns_proto_init() }
+func file_actors_feature_billing_sponsored_campaigns_proto_init() {
+	if File_actors_feature_billing_sponsored_campaigns_proto != nil {
 		return
 	}
-	file_actors_feature_sponsored_sponsored_proto_init()
+	file_actors_feature_billing_sponsored_sponsored_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_sponsored_campaigns_proto_rawDesc), len(file_actors_feature_sponsored_campaigns_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_billing_sponsored_campaigns_proto_rawDesc), len(file_actors_feature_billing_sponsored_campaigns_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_sponsored_campaigns_proto_goTypes,
-		DependencyIndexes: file_actors_feature_sponsored_campaigns_proto_depIdxs,
-		EnumInfos:         file_actors_feature_sponsored_campaigns_proto_enumTypes,
-		MessageInfos:      file_actors_feature_sponsored_campaigns_proto_msgTypes,
+		GoTypes:           file_actors_feature_billing_sponsored_campaigns_proto_goTypes,
+		DependencyIndexes: file_actors_feature_billing_sponsored_campaigns_proto_depIdxs,
+		EnumInfos:         file_actors_feature_billing_sponsored_campaigns_proto_enumTypes,
+		MessageInfos:      file_actors_feature_billing_sponsored_campaigns_proto_msgTypes,
 	}.Build()
-	File_actors_feature_sponsored_campaigns_proto = out.File
-	file_actors_feature_sponsored_campaigns_proto_goTypes = nil
-	file_actors_feature_sponsored_campaigns_proto_depIdxs = nil
+	File_actors_feature_billing_sponsored_campaigns_proto = out.File
+	file_actors_feature_billing_sponsored_campaigns_proto_goTypes = nil
+	file_actors_feature_billing_sponsored_campaigns_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/cases/cases.proto
+// source: actors/feature/moderation/cases/cases.proto
 
 package pb
 
@@ -41,7 +41,7 @@ type OpenCaseRequest struct {
 
 func (x *OpenCaseRequest) Reset() {
 	*x = OpenCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -53,7 +53,7 @@ func (x *OpenCaseRequest) String() string {
 func (*OpenCaseRequest) ProtoMessage() {}
 
 func (x *OpenCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -66,7 +66,7 @@ func (x *OpenCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCaseRequest.ProtoReflect.Descriptor instead.
 func (*OpenCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *OpenCaseRequest) GetRequestId() string {
@@ -142,7 +142,7 @@ type OpenCaseResponse struct {
 
 func (x *OpenCaseResponse) Reset() {
 	*x = OpenCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -154,7 +154,7 @@ func (x *OpenCaseResponse) String() string {
 func (*OpenCaseResponse) ProtoMessage() {}
 
 func (x *OpenCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -167,7 +167,7 @@ func (x *OpenCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCaseResponse.ProtoReflect.Descriptor instead.
 func (*OpenCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *OpenCaseResponse) GetCaseId() uint64 {
@@ -198,7 +198,7 @@ type ReplyToCaseRequest struct {
 
 func (x *ReplyToCaseRequest) Reset() {
 	*x = ReplyToCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +210,7 @@ func (x *ReplyToCaseRequest) String() string {
 func (*ReplyToCaseRequest) ProtoMessage() {}
 
 func (x *ReplyToCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +223,7 @@ func (x *ReplyToCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyToCaseRequest.ProtoReflect.Descriptor instead.
 func (*ReplyToCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ReplyToCaseRequest) GetCaseId() uint64 {
@@ -269,7 +269,7 @@ type ReplyToCaseResponse struct {
 
 func (x *ReplyToCaseResponse) Reset() {
 	*x = ReplyToCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -281,7 +281,7 @@ func (x *ReplyToCaseResponse) String() string {
 func (*ReplyToCaseResponse) ProtoMessage() {}
 
 func (x *ReplyToCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -294,7 +294,7 @@ func (x *ReplyToCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyToCaseResponse.ProtoReflect.Descriptor instead.
 func (*ReplyToCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{3}
 }
 
 type GetCaseRequest struct {
@@ -308,7 +308,7 @@ type GetCaseRequest struct {
 
 func (x *GetCaseRequest) Reset() {
 	*x = GetCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -320,7 +320,7 @@ func (x *GetCaseRequest) String() string {
 func (*GetCaseRequest) ProtoMessage() {}
 
 func (x *GetCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -333,7 +333,7 @@ func (x *GetCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCaseRequest.ProtoReflect.Descriptor instead.
 func (*GetCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetCaseRequest) GetCaseId() uint64 {
@@ -369,7 +369,7 @@ type GetCaseResponse struct {
 
 func (x *GetCaseResponse) Reset() {
 	*x = GetCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -381,7 +381,7 @@ func (x *GetCaseResponse) String() string {
 func (*GetCaseResponse) ProtoMessage() {}
 
 func (x *GetCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -394,7 +394,7 @@ func (x *GetCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCaseResponse.ProtoReflect.Descriptor instead.
 func (*GetCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetCaseResponse) GetCase() *Case {
@@ -433,7 +433,7 @@ type MyCasesRequest struct {
 
 func (x *MyCasesRequest) Reset() {
 	*x = MyCasesRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -445,7 +445,7 @@ func (x *MyCasesRequest) String() string {
 func (*MyCasesRequest) ProtoMessage() {}
 
 func (x *MyCasesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -458,7 +458,7 @@ func (x *MyCasesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MyCasesRequest.ProtoReflect.Descriptor instead.
 func (*MyCasesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{6}
 }
 
 type MyCasesResponse struct {
@@ -470,7 +470,7 @@ type MyCasesResponse struct {
 
 func (x *MyCasesResponse) Reset() {
 	*x = MyCasesResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -482,7 +482,7 @@ func (x *MyCasesResponse) String() string {
 func (*MyCasesResponse) ProtoMessage() {}
 
 func (x *MyCasesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -495,7 +495,7 @@ func (x *MyCasesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MyCasesResponse.ProtoReflect.Descriptor instead.
 func (*MyCasesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MyCasesResponse) GetCases() []*OwnCase {
@@ -515,7 +515,7 @@ type MarkCaseReadRequest struct {
 
 func (x *MarkCaseReadRequest) Reset() {
 	*x = MarkCaseReadRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -527,7 +527,7 @@ func (x *MarkCaseReadRequest) String() string {
 func (*MarkCaseReadRequest) ProtoMessage() {}
 
 func (x *MarkCaseReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -540,7 +540,7 @@ func (x *MarkCaseReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkCaseReadRequest.ProtoReflect.Descriptor instead.
 func (*MarkCaseReadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MarkCaseReadRequest) GetRequestId() string {
@@ -565,7 +565,7 @@ type MarkCaseReadResponse struct {
 
 func (x *MarkCaseReadResponse) Reset() {
 	*x = MarkCaseReadResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +577,7 @@ func (x *MarkCaseReadResponse) String() string {
 func (*MarkCaseReadResponse) ProtoMessage() {}
 
 func (x *MarkCaseReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +590,7 @@ func (x *MarkCaseReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkCaseReadResponse.ProtoReflect.Descriptor instead.
 func (*MarkCaseReadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{9}
 }
 
 type ListCasesRequest struct {
@@ -605,7 +605,7 @@ type ListCasesRequest struct {
 
 func (x *ListCasesRequest) Reset() {
 	*x = ListCasesRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -617,7 +617,7 @@ func (x *ListCasesRequest) String() string {
 func (*ListCasesRequest) ProtoMessage() {}
 
 func (x *ListCasesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -630,7 +630,7 @@ func (x *ListCasesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCasesRequest.ProtoReflect.Descriptor instead.
 func (*ListCasesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListCasesRequest) GetQueue() StaffMember_Role {
@@ -671,7 +671,7 @@ type ListCasesResponse struct {
 
 func (x *ListCasesResponse) Reset() {
 	*x = ListCasesResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -683,7 +683,7 @@ func (x *ListCasesResponse) String() string {
 func (*ListCasesResponse) ProtoMessage() {}
 
 func (x *ListCasesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -696,7 +696,7 @@ func (x *ListCasesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCasesResponse.ProtoReflect.Descriptor instead.
 func (*ListCasesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListCasesResponse) GetCases() []*QueuedCase {
@@ -724,7 +724,7 @@ type ClaimCaseRequest struct {
 
 func (x *ClaimCaseRequest) Reset() {
 	*x = ClaimCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -736,7 +736,7 @@ func (x *ClaimCaseRequest) String() string {
 func (*ClaimCaseRequest) ProtoMessage() {}
 
 func (x *ClaimCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -749,7 +749,7 @@ func (x *ClaimCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCaseRequest.ProtoReflect.Descriptor instead.
 func (*ClaimCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ClaimCaseRequest) GetCaseId() uint64 {
@@ -782,7 +782,7 @@ type ClaimCaseResponse struct {
 
 func (x *ClaimCaseResponse) Reset() {
 	*x = ClaimCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +794,7 @@ func (x *ClaimCaseResponse) String() string {
 func (*ClaimCaseResponse) ProtoMessage() {}
 
 func (x *ClaimCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +807,7 @@ func (x *ClaimCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCaseResponse.ProtoReflect.Descriptor instead.
 func (*ClaimCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ClaimCaseResponse) GetClaimed() bool {
@@ -829,7 +829,7 @@ type MoveCaseRequest struct {
 
 func (x *MoveCaseRequest) Reset() {
 	*x = MoveCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -841,7 +841,7 @@ func (x *MoveCaseRequest) String() string {
 func (*MoveCaseRequest) ProtoMessage() {}
 
 func (x *MoveCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -854,7 +854,7 @@ func (x *MoveCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveCaseRequest.ProtoReflect.Descriptor instead.
 func (*MoveCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MoveCaseRequest) GetCaseId() uint64 {
@@ -893,7 +893,7 @@ type MoveCaseResponse struct {
 
 func (x *MoveCaseResponse) Reset() {
 	*x = MoveCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -905,7 +905,7 @@ func (x *MoveCaseResponse) String() string {
 func (*MoveCaseResponse) ProtoMessage() {}
 
 func (x *MoveCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -918,7 +918,7 @@ func (x *MoveCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveCaseResponse.ProtoReflect.Descriptor instead.
 func (*MoveCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{15}
 }
 
 type ExtendCaseRequest struct {
@@ -932,7 +932,7 @@ type ExtendCaseRequest struct {
 
 func (x *ExtendCaseRequest) Reset() {
 	*x = ExtendCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +944,7 @@ func (x *ExtendCaseRequest) String() string {
 func (*ExtendCaseRequest) ProtoMessage() {}
 
 func (x *ExtendCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +957,7 @@ func (x *ExtendCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendCaseRequest.ProtoReflect.Descriptor instead.
 func (*ExtendCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ExtendCaseRequest) GetCaseId() uint64 {
@@ -990,7 +990,7 @@ type ExtendCaseResponse struct {
 
 func (x *ExtendCaseResponse) Reset() {
 	*x = ExtendCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1002,7 @@ func (x *ExtendCaseResponse) String() string {
 func (*ExtendCaseResponse) ProtoMessage() {}
 
 func (x *ExtendCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1015,7 @@ func (x *ExtendCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendCaseResponse.ProtoReflect.Descriptor instead.
 func (*ExtendCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ExtendCaseResponse) GetDueAt() int64 {
@@ -1037,7 +1037,7 @@ type DecideCaseRequest struct {
 
 func (x *DecideCaseRequest) Reset() {
 	*x = DecideCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1049,7 @@ func (x *DecideCaseRequest) String() string {
 func (*DecideCaseRequest) ProtoMessage() {}
 
 func (x *DecideCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1062,7 @@ func (x *DecideCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCaseRequest.ProtoReflect.Descriptor instead.
 func (*DecideCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DecideCaseRequest) GetCaseId() uint64 {
@@ -1102,7 +1102,7 @@ type DecideCaseResponse struct {
 
 func (x *DecideCaseResponse) Reset() {
 	*x = DecideCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1114,7 +1114,7 @@ func (x *DecideCaseResponse) String() string {
 func (*DecideCaseResponse) ProtoMessage() {}
 
 func (x *DecideCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1127,7 +1127,7 @@ func (x *DecideCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCaseResponse.ProtoReflect.Descriptor instead.
 func (*DecideCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DecideCaseResponse) GetState() Case_State {
@@ -1150,7 +1150,7 @@ type ApproveCaseRequest struct {
 
 func (x *ApproveCaseRequest) Reset() {
 	*x = ApproveCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1162,7 +1162,7 @@ func (x *ApproveCaseRequest) String() string {
 func (*ApproveCaseRequest) ProtoMessage() {}
 
 func (x *ApproveCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1175,7 +1175,7 @@ func (x *ApproveCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCaseRequest.ProtoReflect.Descriptor instead.
 func (*ApproveCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ApproveCaseRequest) GetCaseId() uint64 {
@@ -1222,7 +1222,7 @@ type ApproveCaseResponse struct {
 
 func (x *ApproveCaseResponse) Reset() {
 	*x = ApproveCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1234,7 +1234,7 @@ func (x *ApproveCaseResponse) String() string {
 func (*ApproveCaseResponse) ProtoMessage() {}
 
 func (x *ApproveCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1247,7 +1247,7 @@ func (x *ApproveCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCaseResponse.ProtoReflect.Descriptor instead.
 func (*ApproveCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ApproveCaseResponse) GetState() Case_State {
@@ -1271,7 +1271,7 @@ type FileReportRequest struct {
 
 func (x *FileReportRequest) Reset() {
 	*x = FileReportRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1283,7 @@ func (x *FileReportRequest) String() string {
 func (*FileReportRequest) ProtoMessage() {}
 
 func (x *FileReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1296,7 @@ func (x *FileReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileReportRequest.ProtoReflect.Descriptor instead.
 func (*FileReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FileReportRequest) GetSubject() *CaseSubject {
@@ -1349,7 +1349,7 @@ type FileReportResponse struct {
 
 func (x *FileReportResponse) Reset() {
 	*x = FileReportResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1361,7 +1361,7 @@ func (x *FileReportResponse) String() string {
 func (*FileReportResponse) ProtoMessage() {}
 
 func (x *FileReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1374,7 +1374,7 @@ func (x *FileReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileReportResponse.ProtoReflect.Descriptor instead.
 func (*FileReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{23}
 }
 
 type TickCaseRequest struct {
@@ -1385,7 +1385,7 @@ type TickCaseRequest struct {
 
 func (x *TickCaseRequest) Reset() {
 	*x = TickCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1397,7 +1397,7 @@ func (x *TickCaseRequest) String() string {
 func (*TickCaseRequest) ProtoMessage() {}
 
 func (x *TickCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1410,7 +1410,7 @@ func (x *TickCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCaseRequest.ProtoReflect.Descriptor instead.
 func (*TickCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{24}
 }
 
 type TickCaseResponse struct {
@@ -1421,7 +1421,7 @@ type TickCaseResponse struct {
 
 func (x *TickCaseResponse) Reset() {
 	*x = TickCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1433,7 @@ func (x *TickCaseResponse) String() string {
 func (*TickCaseResponse) ProtoMessage() {}
 
 func (x *TickCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1446,7 @@ func (x *TickCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCaseResponse.ProtoReflect.Descriptor instead.
 func (*TickCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{25}
 }
 
 type FinishCaseRequest struct {
@@ -1458,7 +1458,7 @@ type FinishCaseRequest struct {
 
 func (x *FinishCaseRequest) Reset() {
 	*x = FinishCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1470,7 +1470,7 @@ func (x *FinishCaseRequest) String() string {
 func (*FinishCaseRequest) ProtoMessage() {}
 
 func (x *FinishCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1483,7 +1483,7 @@ func (x *FinishCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishCaseRequest.ProtoReflect.Descriptor instead.
 func (*FinishCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FinishCaseRequest) GetAfter() uint64 {
@@ -1501,7 +1501,7 @@ type FinishCaseResponse struct {
 
 func (x *FinishCaseResponse) Reset() {
 	*x = FinishCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1513,7 +1513,7 @@ func (x *FinishCaseResponse) String() string {
 func (*FinishCaseResponse) ProtoMessage() {}
 
 func (x *FinishCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1526,7 +1526,7 @@ func (x *FinishCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishCaseResponse.ProtoReflect.Descriptor instead.
 func (*FinishCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{27}
 }
 
 type ForgetCaseUserRequest struct {
@@ -1538,7 +1538,7 @@ type ForgetCaseUserRequest struct {
 
 func (x *ForgetCaseUserRequest) Reset() {
 	*x = ForgetCaseUserRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[28]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1550,7 @@ func (x *ForgetCaseUserRequest) String() string {
 func (*ForgetCaseUserRequest) ProtoMessage() {}
 
 func (x *ForgetCaseUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[28]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1563,7 @@ func (x *ForgetCaseUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetCaseUserRequest.ProtoReflect.Descriptor instead.
 func (*ForgetCaseUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ForgetCaseUserRequest) GetUser() uint64 {
@@ -1581,7 +1581,7 @@ type ForgetCaseUserResponse struct {
 
 func (x *ForgetCaseUserResponse) Reset() {
 	*x = ForgetCaseUserResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[29]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1593,7 +1593,7 @@ func (x *ForgetCaseUserResponse) String() string {
 func (*ForgetCaseUserResponse) ProtoMessage() {}
 
 func (x *ForgetCaseUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[29]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1606,7 +1606,7 @@ func (x *ForgetCaseUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetCaseUserResponse.ProtoReflect.Descriptor instead.
 func (*ForgetCaseUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{29}
 }
 
 type LinkCaseRequest struct {
@@ -1620,7 +1620,7 @@ type LinkCaseRequest struct {
 
 func (x *LinkCaseRequest) Reset() {
 	*x = LinkCaseRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[30]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1632,7 @@ func (x *LinkCaseRequest) String() string {
 func (*LinkCaseRequest) ProtoMessage() {}
 
 func (x *LinkCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[30]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1645,7 @@ func (x *LinkCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCaseRequest.ProtoReflect.Descriptor instead.
 func (*LinkCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LinkCaseRequest) GetCaseId() uint64 {
@@ -1677,7 +1677,7 @@ type LinkCaseResponse struct {
 
 func (x *LinkCaseResponse) Reset() {
 	*x = LinkCaseResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[31]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1689,7 +1689,7 @@ func (x *LinkCaseResponse) String() string {
 func (*LinkCaseResponse) ProtoMessage() {}
 
 func (x *LinkCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[31]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1702,7 +1702,7 @@ func (x *LinkCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCaseResponse.ProtoReflect.Descriptor instead.
 func (*LinkCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{31}
 }
 
 type UpdateStaffQueueRequest struct {
@@ -1715,7 +1715,7 @@ type UpdateStaffQueueRequest struct {
 
 func (x *UpdateStaffQueueRequest) Reset() {
 	*x = UpdateStaffQueueRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[32]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1727,7 +1727,7 @@ func (x *UpdateStaffQueueRequest) String() string {
 func (*UpdateStaffQueueRequest) ProtoMessage() {}
 
 func (x *UpdateStaffQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[32]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1740,7 +1740,7 @@ func (x *UpdateStaffQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateStaffQueueRequest.ProtoReflect.Descriptor instead.
 func (*UpdateStaffQueueRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UpdateStaffQueueRequest) GetOld() *QueuedCase {
@@ -1767,7 +1767,7 @@ type UpdateTribeQueueRequest struct {
 
 func (x *UpdateTribeQueueRequest) Reset() {
 	*x = UpdateTribeQueueRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[33]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1779,7 +1779,7 @@ func (x *UpdateTribeQueueRequest) String() string {
 func (*UpdateTribeQueueRequest) ProtoMessage() {}
 
 func (x *UpdateTribeQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[33]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1792,7 +1792,7 @@ func (x *UpdateTribeQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTribeQueueRequest.ProtoReflect.Descriptor instead.
 func (*UpdateTribeQueueRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *UpdateTribeQueueRequest) GetOld() *QueuedCase {
@@ -1817,7 +1817,7 @@ type UpdateQueueResponse struct {
 
 func (x *UpdateQueueResponse) Reset() {
 	*x = UpdateQueueResponse{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[34]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1829,7 +1829,7 @@ func (x *UpdateQueueResponse) String() string {
 func (*UpdateQueueResponse) ProtoMessage() {}
 
 func (x *UpdateQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[34]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1842,7 +1842,7 @@ func (x *UpdateQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateQueueResponse.ProtoReflect.Descriptor instead.
 func (*UpdateQueueResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{34}
 }
 
 type StaffQueueRequest struct {
@@ -1854,7 +1854,7 @@ type StaffQueueRequest struct {
 
 func (x *StaffQueueRequest) Reset() {
 	*x = StaffQueueRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[35]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1866,7 +1866,7 @@ func (x *StaffQueueRequest) String() string {
 func (*StaffQueueRequest) ProtoMessage() {}
 
 func (x *StaffQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[35]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1879,7 +1879,7 @@ func (x *StaffQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StaffQueueRequest.ProtoReflect.Descriptor instead.
 func (*StaffQueueRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *StaffQueueRequest) GetPage() *ListCasesRequest {
@@ -1899,7 +1899,7 @@ type TribeQueueRequest struct {
 
 func (x *TribeQueueRequest) Reset() {
 	*x = TribeQueueRequest{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[36]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1911,7 +1911,7 @@ func (x *TribeQueueRequest) String() string {
 func (*TribeQueueRequest) ProtoMessage() {}
 
 func (x *TribeQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[36]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +1924,7 @@ func (x *TribeQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeQueueRequest.ProtoReflect.Descriptor instead.
 func (*TribeQueueRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TribeQueueRequest) GetConversationId() uint64 {
@@ -1951,7 +1951,7 @@ type CaseUpdated struct {
 
 func (x *CaseUpdated) Reset() {
 	*x = CaseUpdated{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[37]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +1963,7 @@ func (x *CaseUpdated) String() string {
 func (*CaseUpdated) ProtoMessage() {}
 
 func (x *CaseUpdated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[37]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +1976,7 @@ func (x *CaseUpdated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseUpdated.ProtoReflect.Descriptor instead.
 func (*CaseUpdated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CaseUpdated) GetCase() *OwnCase {
@@ -2002,7 +2002,7 @@ type OwnCase struct {
 
 func (x *OwnCase) Reset() {
 	*x = OwnCase{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[38]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2014,7 +2014,7 @@ func (x *OwnCase) String() string {
 func (*OwnCase) ProtoMessage() {}
 
 func (x *OwnCase) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[38]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2027,7 +2027,7 @@ func (x *OwnCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnCase.ProtoReflect.Descriptor instead.
 func (*OwnCase) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *OwnCase) GetId() uint64 {
@@ -2103,7 +2103,7 @@ type QueuedCase struct {
 
 func (x *QueuedCase) Reset() {
 	*x = QueuedCase{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[39]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2115,7 @@ func (x *QueuedCase) String() string {
 func (*QueuedCase) ProtoMessage() {}
 
 func (x *QueuedCase) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[39]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2128,7 +2128,7 @@ func (x *QueuedCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueuedCase.ProtoReflect.Descriptor instead.
 func (*QueuedCase) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *QueuedCase) GetId() uint64 {
@@ -2249,7 +2249,7 @@ type CaseCounts struct {
 
 func (x *CaseCounts) Reset() {
 	*x = CaseCounts{}
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[40]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2261,7 +2261,7 @@ func (x *CaseCounts) String() string {
 func (*CaseCounts) ProtoMessage() {}
 
 func (x *CaseCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_cases_cases_proto_msgTypes[40]
+	mi := &file_actors_feature_moderation_cases_cases_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2274,7 +2274,7 @@ func (x *CaseCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseCounts.ProtoReflect.Descriptor instead.
 func (*CaseCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_cases_cases_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_moderation_cases_cases_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CaseCounts) GetOpen() int32 {
@@ -2305,11 +2305,11 @@ func (x *CaseCounts) GetOverdue() int32 {
 	return 0
 }
 
-var File_actors_feature_cases_cases_proto protoreflect.FileDescriptor
+var File_actors_feature_moderation_cases_cases_proto protoreflect.FileDescriptor
 
-const file_actors_feature_cases_cases_proto_rawDesc = "" +
+const file_actors_feature_moderation_cases_cases_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/cases/cases.proto\x12\akith.v1\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xd0\x02\n" +
+	"+actors/feature/moderation/cases/cases.proto\x12\akith.v1\x1a-actors/feature/moderation/rights/rights.proto\x1a+actors/feature/moderation/staff/staff.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xd0\x02\n" +
 	"\x0fOpenCaseRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\"\n" +
@@ -2490,19 +2490,19 @@ const file_actors_feature_cases_cases_proto_rawDesc = "" +
 	"#to list the cases that await review\x1a_чтобы показывать обращения, ожидающие рассмотрения\"\x18列出待审核的工单Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_cases_cases_proto_rawDescOnce sync.Once
-	file_actors_feature_cases_cases_proto_rawDescData []byte
+	file_actors_feature_moderation_cases_cases_proto_rawDescOnce sync.Once
+	file_actors_feature_moderation_cases_cases_proto_rawDescData []byte
 )
 
-func file_actors_feature_cases_cases_proto_rawDescGZIP() []byte {
-	file_actors_feature_cases_cases_proto_rawDescOnce.Do(func() {
-		file_actors_feature_cases_cases_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_cases_cases_proto_rawDesc), len(file_actors_feature_cases_cases_proto_rawDesc)))
+func file_actors_feature_moderation_cases_cases_proto_rawDescGZIP() []byte {
+	file_actors_feature_moderation_cases_cases_proto_rawDescOnce.Do(func() {
+		file_actors_feature_moderation_cases_cases_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_cases_cases_proto_rawDesc), len(file_actors_feature_moderation_cases_cases_proto_rawDesc)))
 	})
-	return file_actors_feature_cases_cases_proto_rawDescData
+	return file_actors_feature_moderation_cases_cases_proto_rawDescData
 }
 
-var file_actors_feature_cases_cases_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
-var file_actors_feature_cases_cases_proto_goTypes = []any{
+var file_actors_feature_moderation_cases_cases_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_actors_feature_moderation_cases_cases_proto_goTypes = []any{
 	(*OpenCaseRequest)(nil),         // 0: kith.v1.OpenCaseRequest
 	(*OpenCaseResponse)(nil),        // 1: kith.v1.OpenCaseResponse
 	(*ReplyToCaseRequest)(nil),      // 2: kith.v1.ReplyToCaseRequest
@@ -2557,7 +2557,7 @@ var file_actors_feature_cases_cases_proto_goTypes = []any{
 	(Case_Reason)(0),                // 51: kith.v1.Case.Reason
 	(CaseDeadlineAlert_Level)(0),    // 52: kith.v1.CaseDeadlineAlert.Level
 }
-var file_actors_feature_cases_cases_proto_depIdxs = []int32{
+var file_actors_feature_moderation_cases_cases_proto_depIdxs = []int32{
 	41, // 0: kith.v1.OpenCaseRequest.kind:type_name -> kith.v1.Case.Kind
 	42, // 1: kith.v1.OpenCaseRequest.right:type_name -> kith.v1.PrivacyRequest.Right
 	43, // 2: kith.v1.GetCaseResponse.case:type_name -> kith.v1.Case
@@ -2638,30 +2638,30 @@ var file_actors_feature_cases_cases_proto_depIdxs = []int32{
 	0,  // [0:33] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_cases_cases_proto_init() }
-func file_actors_feature_cases_cases_proto_init() {
-	if File_actors_feature_cases_cases_proto != nil {
+func init() { file_actors_feature_moderation_cases_cases_proto_init() }
+func file_actors_feature_moderation_cases_cases_proto_init() {
+	if File_actors_feature_moderation_cases_cases_proto != nil {
 		return
 	}
-	file_actors_feature_rights_rights_proto_init()
-	file_actors_feature_staff_staff_proto_init()
+	file_actors_feature_moderation_rights_rights_proto_init()
+	file_actors_feature_moderation_staff_staff_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_trust_trust_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_cases_cases_proto_rawDesc), len(file_actors_feature_cases_cases_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_cases_cases_proto_rawDesc), len(file_actors_feature_moderation_cases_cases_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_cases_cases_proto_goTypes,
-		DependencyIndexes: file_actors_feature_cases_cases_proto_depIdxs,
-		MessageInfos:      file_actors_feature_cases_cases_proto_msgTypes,
+		GoTypes:           file_actors_feature_moderation_cases_cases_proto_goTypes,
+		DependencyIndexes: file_actors_feature_moderation_cases_cases_proto_depIdxs,
+		MessageInfos:      file_actors_feature_moderation_cases_cases_proto_msgTypes,
 	}.Build()
-	File_actors_feature_cases_cases_proto = out.File
-	file_actors_feature_cases_cases_proto_goTypes = nil
-	file_actors_feature_cases_cases_proto_depIdxs = nil
+	File_actors_feature_moderation_cases_cases_proto = out.File
+	file_actors_feature_moderation_cases_cases_proto_goTypes = nil
+	file_actors_feature_moderation_cases_cases_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/catchup/catchup.proto
+// source: actors/feature/messaging/catchup/catchup.proto
 
 package pb
 
@@ -81,11 +81,11 @@ func (x Highlight_Reason) String() string {
 }
 
 func (Highlight_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_catchup_catchup_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_messaging_catchup_catchup_proto_enumTypes[0].Descriptor()
 }
 
 func (Highlight_Reason) Type() protoreflect.EnumType {
-	return &file_actors_feature_catchup_catchup_proto_enumTypes[0]
+	return &file_actors_feature_messaging_catchup_catchup_proto_enumTypes[0]
 }
 
 func (x Highlight_Reason) Number() protoreflect.EnumNumber {
@@ -94,7 +94,7 @@ func (x Highlight_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Highlight_Reason.Descriptor instead.
 func (Highlight_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_catchup_catchup_proto_rawDescGZIP(), []int{2, 0}
+	return file_actors_feature_messaging_catchup_catchup_proto_rawDescGZIP(), []int{2, 0}
 }
 
 type MissedRequest struct {
@@ -112,7 +112,7 @@ type MissedRequest struct {
 
 func (x *MissedRequest) Reset() {
 	*x = MissedRequest{}
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -124,7 +124,7 @@ func (x *MissedRequest) String() string {
 func (*MissedRequest) ProtoMessage() {}
 
 func (x *MissedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -137,7 +137,7 @@ func (x *MissedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedRequest.ProtoReflect.Descriptor instead.
 func (*MissedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_catchup_catchup_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_catchup_catchup_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *MissedRequest) GetConversationId() uint64 {
@@ -187,7 +187,7 @@ type MissedResponse struct {
 
 func (x *MissedResponse) Reset() {
 	*x = MissedResponse{}
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -199,7 +199,7 @@ func (x *MissedResponse) String() string {
 func (*MissedResponse) ProtoMessage() {}
 
 func (x *MissedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -212,7 +212,7 @@ func (x *MissedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedResponse.ProtoReflect.Descriptor instead.
 func (*MissedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_catchup_catchup_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_catchup_catchup_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *MissedResponse) GetConversationId() uint64 {
@@ -277,7 +277,7 @@ type Highlight struct {
 
 func (x *Highlight) Reset() {
 	*x = Highlight{}
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -289,7 +289,7 @@ func (x *Highlight) String() string {
 func (*Highlight) ProtoMessage() {}
 
 func (x *Highlight) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -302,7 +302,7 @@ func (x *Highlight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Highlight.ProtoReflect.Descriptor instead.
 func (*Highlight) Descriptor() ([]byte, []int) {
-	return file_actors_feature_catchup_catchup_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_catchup_catchup_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Highlight) GetQuote() *Quote {
@@ -343,7 +343,7 @@ type MissedWriter struct {
 
 func (x *MissedWriter) Reset() {
 	*x = MissedWriter{}
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -355,7 +355,7 @@ func (x *MissedWriter) String() string {
 func (*MissedWriter) ProtoMessage() {}
 
 func (x *MissedWriter) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -368,7 +368,7 @@ func (x *MissedWriter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedWriter.ProtoReflect.Descriptor instead.
 func (*MissedWriter) Descriptor() ([]byte, []int) {
-	return file_actors_feature_catchup_catchup_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_catchup_catchup_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MissedWriter) GetUserId() string {
@@ -393,7 +393,7 @@ type MissedOverviewRequest struct {
 
 func (x *MissedOverviewRequest) Reset() {
 	*x = MissedOverviewRequest{}
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -405,7 +405,7 @@ func (x *MissedOverviewRequest) String() string {
 func (*MissedOverviewRequest) ProtoMessage() {}
 
 func (x *MissedOverviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -418,7 +418,7 @@ func (x *MissedOverviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedOverviewRequest.ProtoReflect.Descriptor instead.
 func (*MissedOverviewRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_catchup_catchup_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_catchup_catchup_proto_rawDescGZIP(), []int{4}
 }
 
 type MissedOverviewResponse struct {
@@ -431,7 +431,7 @@ type MissedOverviewResponse struct {
 
 func (x *MissedOverviewResponse) Reset() {
 	*x = MissedOverviewResponse{}
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +443,7 @@ func (x *MissedOverviewResponse) String() string {
 func (*MissedOverviewResponse) ProtoMessage() {}
 
 func (x *MissedOverviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_catchup_catchup_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_catchup_catchup_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +456,7 @@ func (x *MissedOverviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedOverviewResponse.ProtoReflect.Descriptor instead.
 func (*MissedOverviewResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_catchup_catchup_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_catchup_catchup_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MissedOverviewResponse) GetDialogs() []*MissedResponse {
@@ -473,11 +473,11 @@ func (x *MissedOverviewResponse) GetOthers() uint32 {
 	return 0
 }
 
-var File_actors_feature_catchup_catchup_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_catchup_catchup_proto protoreflect.FileDescriptor
 
-const file_actors_feature_catchup_catchup_proto_rawDesc = "" +
+const file_actors_feature_messaging_catchup_catchup_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/catchup/catchup.proto\x12\akith.v1\x1a actors/conversation/quotes.proto\x1a\x17actors/pb/options.proto\"x\n" +
+	".actors/feature/messaging/catchup/catchup.proto\x12\akith.v1\x1a actors/conversation/quotes.proto\x1a\x17actors/pb/options.proto\"x\n" +
 	"\rMissedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x14\n" +
@@ -528,20 +528,20 @@ const file_actors_feature_catchup_catchup_proto_rawDesc = "" +
 	"\bOverview\x12\x1e.kith.v1.MissedOverviewRequest\x1a\x1f.kith.v1.MissedOverviewResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_catchup_catchup_proto_rawDescOnce sync.Once
-	file_actors_feature_catchup_catchup_proto_rawDescData []byte
+	file_actors_feature_messaging_catchup_catchup_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_catchup_catchup_proto_rawDescData []byte
 )
 
-func file_actors_feature_catchup_catchup_proto_rawDescGZIP() []byte {
-	file_actors_feature_catchup_catchup_proto_rawDescOnce.Do(func() {
-		file_actors_feature_catchup_catchup_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_catchup_catchup_proto_rawDesc), len(file_actors_feature_catchup_catchup_proto_rawDesc)))
+func file_actors_feature_messaging_catchup_catchup_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_catchup_catchup_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_catchup_catchup_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_catchup_catchup_proto_rawDesc), len(file_actors_feature_messaging_catchup_catchup_proto_rawDesc)))
 	})
-	return file_actors_feature_catchup_catchup_proto_rawDescData
+	return file_actors_feature_messaging_catchup_catchup_proto_rawDescData
 }
 
-var file_actors_feature_catchup_catchup_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_catchup_catchup_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
-var file_actors_feature_catchup_catchup_proto_goTypes = []any{
+var file_actors_feature_messaging_catchup_catchup_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_messaging_catchup_catchup_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_actors_feature_messaging_catchup_catchup_proto_goTypes = []any{
 	(Highlight_Reason)(0),          // 0: kith.v1.Highlight.Reason
 	(*MissedRequest)(nil),          // 1: kith.v1.MissedRequest
 	(*MissedResponse)(nil),         // 2: kith.v1.MissedResponse
@@ -551,7 +551,7 @@ var file_actors_feature_catchup_catchup_proto_goTypes = []any{
 	(*MissedOverviewResponse)(nil), // 6: kith.v1.MissedOverviewResponse
 	(*Quote)(nil),                  // 7: kith.v1.Quote
 }
-var file_actors_feature_catchup_catchup_proto_depIdxs = []int32{
+var file_actors_feature_messaging_catchup_catchup_proto_depIdxs = []int32{
 	3, // 0: kith.v1.MissedResponse.highlights:type_name -> kith.v1.Highlight
 	4, // 1: kith.v1.MissedResponse.writers:type_name -> kith.v1.MissedWriter
 	7, // 2: kith.v1.Highlight.quote:type_name -> kith.v1.Quote
@@ -568,9 +568,9 @@ var file_actors_feature_catchup_catchup_proto_depIdxs = []int32{
 	0, // [0:5] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_catchup_catchup_proto_init() }
-func file_actors_feature_catchup_catchup_proto_init() {
-	if File_actors_feature_catchup_catchup_proto != nil {
+func init() { file_actors_feature_messaging_catchup_catchup_proto_init() }
+func file_actors_feature_messaging_catchup_catchup_proto_init() {
+	if File_actors_feature_messaging_catchup_catchup_proto != nil {
 		return
 	}
 	file_actors_conversation_quotes_proto_init()
@@ -579,18 +579,18 @@ func file_actors_feature_catchup_catchup_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_catchup_catchup_proto_rawDesc), len(file_actors_feature_catchup_catchup_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_catchup_catchup_proto_rawDesc), len(file_actors_feature_messaging_catchup_catchup_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_catchup_catchup_proto_goTypes,
-		DependencyIndexes: file_actors_feature_catchup_catchup_proto_depIdxs,
-		EnumInfos:         file_actors_feature_catchup_catchup_proto_enumTypes,
-		MessageInfos:      file_actors_feature_catchup_catchup_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_catchup_catchup_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_catchup_catchup_proto_depIdxs,
+		EnumInfos:         file_actors_feature_messaging_catchup_catchup_proto_enumTypes,
+		MessageInfos:      file_actors_feature_messaging_catchup_catchup_proto_msgTypes,
 	}.Build()
-	File_actors_feature_catchup_catchup_proto = out.File
-	file_actors_feature_catchup_catchup_proto_goTypes = nil
-	file_actors_feature_catchup_catchup_proto_depIdxs = nil
+	File_actors_feature_messaging_catchup_catchup_proto = out.File
+	file_actors_feature_messaging_catchup_catchup_proto_goTypes = nil
+	file_actors_feature_messaging_catchup_catchup_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/channels/channels.proto
+// source: actors/feature/chats/channels/channels.proto
 
 package pb
 
@@ -36,7 +36,7 @@ type CreateChannelRequest struct {
 
 func (x *CreateChannelRequest) Reset() {
 	*x = CreateChannelRequest{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -48,7 +48,7 @@ func (x *CreateChannelRequest) String() string {
 func (*CreateChannelRequest) ProtoMessage() {}
 
 func (x *CreateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -61,7 +61,7 @@ func (x *CreateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateChannelRequest.ProtoReflect.Descriptor instead.
 func (*CreateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CreateChannelRequest) GetRequestId() string {
@@ -115,7 +115,7 @@ type CreateChannelResponse struct {
 
 func (x *CreateChannelResponse) Reset() {
 	*x = CreateChannelResponse{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -127,7 +127,7 @@ func (x *CreateChannelResponse) String() string {
 func (*CreateChannelResponse) ProtoMessage() {}
 
 func (x *CreateChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -140,7 +140,7 @@ func (x *CreateChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateChannelResponse.ProtoReflect.Descriptor instead.
 func (*CreateChannelResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *CreateChannelResponse) GetConversationId() uint64 {
@@ -162,7 +162,7 @@ type ChangeChannelRequest struct {
 
 func (x *ChangeChannelRequest) Reset() {
 	*x = ChangeChannelRequest{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -174,7 +174,7 @@ func (x *ChangeChannelRequest) String() string {
 func (*ChangeChannelRequest) ProtoMessage() {}
 
 func (x *ChangeChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -187,7 +187,7 @@ func (x *ChangeChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeChannelRequest.ProtoReflect.Descriptor instead.
 func (*ChangeChannelRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ChangeChannelRequest) GetConversationId() uint64 {
@@ -219,7 +219,7 @@ type ChangeChannelResponse struct {
 
 func (x *ChangeChannelResponse) Reset() {
 	*x = ChangeChannelResponse{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -231,7 +231,7 @@ func (x *ChangeChannelResponse) String() string {
 func (*ChangeChannelResponse) ProtoMessage() {}
 
 func (x *ChangeChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -244,7 +244,7 @@ func (x *ChangeChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeChannelResponse.ProtoReflect.Descriptor instead.
 func (*ChangeChannelResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{3}
 }
 
 // ViewRequest adds one view to each post up to `seq` that the caller has not viewed yet. Posts from before
@@ -260,7 +260,7 @@ type ViewRequest struct {
 
 func (x *ViewRequest) Reset() {
 	*x = ViewRequest{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -272,7 +272,7 @@ func (x *ViewRequest) String() string {
 func (*ViewRequest) ProtoMessage() {}
 
 func (x *ViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -285,7 +285,7 @@ func (x *ViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewRequest.ProtoReflect.Descriptor instead.
 func (*ViewRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ViewRequest) GetConversationId() uint64 {
@@ -317,7 +317,7 @@ type ViewResponse struct {
 
 func (x *ViewResponse) Reset() {
 	*x = ViewResponse{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -329,7 +329,7 @@ func (x *ViewResponse) String() string {
 func (*ViewResponse) ProtoMessage() {}
 
 func (x *ViewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -342,7 +342,7 @@ func (x *ViewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewResponse.ProtoReflect.Descriptor instead.
 func (*ViewResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{5}
 }
 
 type ViewsRequest struct {
@@ -355,7 +355,7 @@ type ViewsRequest struct {
 
 func (x *ViewsRequest) Reset() {
 	*x = ViewsRequest{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -367,7 +367,7 @@ func (x *ViewsRequest) String() string {
 func (*ViewsRequest) ProtoMessage() {}
 
 func (x *ViewsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -380,7 +380,7 @@ func (x *ViewsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewsRequest.ProtoReflect.Descriptor instead.
 func (*ViewsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ViewsRequest) GetConversationId() uint64 {
@@ -407,7 +407,7 @@ type ViewsResponse struct {
 
 func (x *ViewsResponse) Reset() {
 	*x = ViewsResponse{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -419,7 +419,7 @@ func (x *ViewsResponse) String() string {
 func (*ViewsResponse) ProtoMessage() {}
 
 func (x *ViewsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -432,7 +432,7 @@ func (x *ViewsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewsResponse.ProtoReflect.Descriptor instead.
 func (*ViewsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ViewsResponse) GetPosts() []*PostViews {
@@ -452,7 +452,7 @@ type PostViews struct {
 
 func (x *PostViews) Reset() {
 	*x = PostViews{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -464,7 +464,7 @@ func (x *PostViews) String() string {
 func (*PostViews) ProtoMessage() {}
 
 func (x *PostViews) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -477,7 +477,7 @@ func (x *PostViews) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostViews.ProtoReflect.Descriptor instead.
 func (*PostViews) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PostViews) GetSeq() uint64 {
@@ -504,7 +504,7 @@ type ChannelCreated struct {
 
 func (x *ChannelCreated) Reset() {
 	*x = ChannelCreated{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -516,7 +516,7 @@ func (x *ChannelCreated) String() string {
 func (*ChannelCreated) ProtoMessage() {}
 
 func (x *ChannelCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -529,7 +529,7 @@ func (x *ChannelCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelCreated.ProtoReflect.Descriptor instead.
 func (*ChannelCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ChannelCreated) GetName() string {
@@ -549,7 +549,7 @@ type SubscriberLeft struct {
 
 func (x *SubscriberLeft) Reset() {
 	*x = SubscriberLeft{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -561,7 +561,7 @@ func (x *SubscriberLeft) String() string {
 func (*SubscriberLeft) ProtoMessage() {}
 
 func (x *SubscriberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -574,7 +574,7 @@ func (x *SubscriberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriberLeft.ProtoReflect.Descriptor instead.
 func (*SubscriberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{10}
 }
 
 // AdminsChanged is sent when a channel's owner or admins change. Call Groups.Members for the current list.
@@ -586,7 +586,7 @@ type AdminsChanged struct {
 
 func (x *AdminsChanged) Reset() {
 	*x = AdminsChanged{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +598,7 @@ func (x *AdminsChanged) String() string {
 func (*AdminsChanged) ProtoMessage() {}
 
 func (x *AdminsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +611,7 @@ func (x *AdminsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminsChanged.ProtoReflect.Descriptor instead.
 func (*AdminsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{11}
 }
 
 // ChannelChanged is sent to subscribers when a channel-specific setting changes. It contains the current
@@ -625,7 +625,7 @@ type ChannelChanged struct {
 
 func (x *ChannelChanged) Reset() {
 	*x = ChannelChanged{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +637,7 @@ func (x *ChannelChanged) String() string {
 func (*ChannelChanged) ProtoMessage() {}
 
 func (x *ChannelChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +650,7 @@ func (x *ChannelChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelChanged.ProtoReflect.Descriptor instead.
 func (*ChannelChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ChannelChanged) GetSignatures() bool {
@@ -670,7 +670,7 @@ type ViewPosition struct {
 
 func (x *ViewPosition) Reset() {
 	*x = ViewPosition{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +682,7 @@ func (x *ViewPosition) String() string {
 func (*ViewPosition) ProtoMessage() {}
 
 func (x *ViewPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +695,7 @@ func (x *ViewPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPosition.ProtoReflect.Descriptor instead.
 func (*ViewPosition) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ViewPosition) GetSeq() uint64 {
@@ -717,7 +717,7 @@ type ViewChange struct {
 
 func (x *ViewChange) Reset() {
 	*x = ViewChange{}
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +729,7 @@ func (x *ViewChange) String() string {
 func (*ViewChange) ProtoMessage() {}
 
 func (x *ViewChange) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_channels_channels_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_channels_channels_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +742,7 @@ func (x *ViewChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewChange.ProtoReflect.Descriptor instead.
 func (*ViewChange) Descriptor() ([]byte, []int) {
-	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_chats_channels_channels_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ViewChange) GetBy() int64 {
@@ -752,11 +752,11 @@ func (x *ViewChange) GetBy() int64 {
 	return 0
 }
 
-var File_actors_feature_channels_channels_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_channels_channels_proto protoreflect.FileDescriptor
 
-const file_actors_feature_channels_channels_proto_rawDesc = "" +
+const file_actors_feature_chats_channels_channels_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/channels/channels.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xcb\x01\n" +
+	",actors/feature/chats/channels/channels.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xcb\x01\n" +
 	"\x14CreateChannelRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
@@ -812,19 +812,19 @@ const file_actors_feature_channels_channels_proto_rawDesc = "" +
 	"\x05Views\x12\x15.kith.v1.ViewsRequest\x1a\x16.kith.v1.ViewsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_channels_channels_proto_rawDescOnce sync.Once
-	file_actors_feature_channels_channels_proto_rawDescData []byte
+	file_actors_feature_chats_channels_channels_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_channels_channels_proto_rawDescData []byte
 )
 
-func file_actors_feature_channels_channels_proto_rawDescGZIP() []byte {
-	file_actors_feature_channels_channels_proto_rawDescOnce.Do(func() {
-		file_actors_feature_channels_channels_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_channels_channels_proto_rawDesc), len(file_actors_feature_channels_channels_proto_rawDesc)))
+func file_actors_feature_chats_channels_channels_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_channels_channels_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_channels_channels_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_channels_channels_proto_rawDesc), len(file_actors_feature_chats_channels_channels_proto_rawDesc)))
 	})
-	return file_actors_feature_channels_channels_proto_rawDescData
+	return file_actors_feature_chats_channels_channels_proto_rawDescData
 }
 
-var file_actors_feature_channels_channels_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
-var file_actors_feature_channels_channels_proto_goTypes = []any{
+var file_actors_feature_chats_channels_channels_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_actors_feature_chats_channels_channels_proto_goTypes = []any{
 	(*CreateChannelRequest)(nil),  // 0: kith.v1.CreateChannelRequest
 	(*CreateChannelResponse)(nil), // 1: kith.v1.CreateChannelResponse
 	(*ChangeChannelRequest)(nil),  // 2: kith.v1.ChangeChannelRequest
@@ -841,7 +841,7 @@ var file_actors_feature_channels_channels_proto_goTypes = []any{
 	(*ViewPosition)(nil),          // 13: kith.v1.ViewPosition
 	(*ViewChange)(nil),            // 14: kith.v1.ViewChange
 }
-var file_actors_feature_channels_channels_proto_depIdxs = []int32{
+var file_actors_feature_chats_channels_channels_proto_depIdxs = []int32{
 	8, // 0: kith.v1.ViewsResponse.posts:type_name -> kith.v1.PostViews
 	0, // 1: kith.v1.Channels.Create:input_type -> kith.v1.CreateChannelRequest
 	2, // 2: kith.v1.Channels.Change:input_type -> kith.v1.ChangeChannelRequest
@@ -858,28 +858,28 @@ var file_actors_feature_channels_channels_proto_depIdxs = []int32{
 	0, // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_channels_channels_proto_init() }
-func file_actors_feature_channels_channels_proto_init() {
-	if File_actors_feature_channels_channels_proto != nil {
+func init() { file_actors_feature_chats_channels_channels_proto_init() }
+func file_actors_feature_chats_channels_channels_proto_init() {
+	if File_actors_feature_chats_channels_channels_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
-	file_actors_feature_channels_channels_proto_msgTypes[2].OneofWrappers = []any{}
+	file_actors_feature_chats_channels_channels_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_channels_channels_proto_rawDesc), len(file_actors_feature_channels_channels_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_channels_channels_proto_rawDesc), len(file_actors_feature_chats_channels_channels_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_channels_channels_proto_goTypes,
-		DependencyIndexes: file_actors_feature_channels_channels_proto_depIdxs,
-		MessageInfos:      file_actors_feature_channels_channels_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_channels_channels_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_channels_channels_proto_depIdxs,
+		MessageInfos:      file_actors_feature_chats_channels_channels_proto_msgTypes,
 	}.Build()
-	File_actors_feature_channels_channels_proto = out.File
-	file_actors_feature_channels_channels_proto_goTypes = nil
-	file_actors_feature_channels_channels_proto_depIdxs = nil
+	File_actors_feature_chats_channels_channels_proto = out.File
+	file_actors_feature_chats_channels_channels_proto_goTypes = nil
+	file_actors_feature_chats_channels_channels_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/comments/comment_items.proto
+// source: actors/feature/community/comments/comment_items.proto
 
 package pb
 
@@ -45,7 +45,7 @@ type CommentItem struct {
 
 func (x *CommentItem) Reset() {
 	*x = CommentItem{}
-	mi := &file_actors_feature_comments_comment_items_proto_msgTypes[0]
+	mi := &file_actors_feature_community_comments_comment_items_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -57,7 +57,7 @@ func (x *CommentItem) String() string {
 func (*CommentItem) ProtoMessage() {}
 
 func (x *CommentItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comment_items_proto_msgTypes[0]
+	mi := &file_actors_feature_community_comments_comment_items_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -70,7 +70,7 @@ func (x *CommentItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommentItem.ProtoReflect.Descriptor instead.
 func (*CommentItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comment_items_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_comments_comment_items_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CommentItem) GetSeq() uint64 {
@@ -173,7 +173,7 @@ type ListCommentsResponse struct {
 
 func (x *ListCommentsResponse) Reset() {
 	*x = ListCommentsResponse{}
-	mi := &file_actors_feature_comments_comment_items_proto_msgTypes[1]
+	mi := &file_actors_feature_community_comments_comment_items_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -185,7 +185,7 @@ func (x *ListCommentsResponse) String() string {
 func (*ListCommentsResponse) ProtoMessage() {}
 
 func (x *ListCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comment_items_proto_msgTypes[1]
+	mi := &file_actors_feature_community_comments_comment_items_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -198,7 +198,7 @@ func (x *ListCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommentsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comment_items_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_comments_comment_items_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListCommentsResponse) GetComments() []*CommentItem {
@@ -260,7 +260,7 @@ type Thread struct {
 
 func (x *Thread) Reset() {
 	*x = Thread{}
-	mi := &file_actors_feature_comments_comment_items_proto_msgTypes[2]
+	mi := &file_actors_feature_community_comments_comment_items_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -272,7 +272,7 @@ func (x *Thread) String() string {
 func (*Thread) ProtoMessage() {}
 
 func (x *Thread) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comment_items_proto_msgTypes[2]
+	mi := &file_actors_feature_community_comments_comment_items_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -285,7 +285,7 @@ func (x *Thread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Thread.ProtoReflect.Descriptor instead.
 func (*Thread) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comment_items_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_comments_comment_items_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Thread) GetTotal() uint32 {
@@ -359,7 +359,7 @@ type Comment struct {
 
 func (x *Comment) Reset() {
 	*x = Comment{}
-	mi := &file_actors_feature_comments_comment_items_proto_msgTypes[3]
+	mi := &file_actors_feature_community_comments_comment_items_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -371,7 +371,7 @@ func (x *Comment) String() string {
 func (*Comment) ProtoMessage() {}
 
 func (x *Comment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comment_items_proto_msgTypes[3]
+	mi := &file_actors_feature_community_comments_comment_items_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -384,7 +384,7 @@ func (x *Comment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Comment.ProtoReflect.Descriptor instead.
 func (*Comment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comment_items_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_comments_comment_items_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Comment) GetParent() uint64 {
@@ -422,11 +422,11 @@ func (x *Comment) GetWidened() uint32 {
 	return 0
 }
 
-var File_actors_feature_comments_comment_items_proto protoreflect.FileDescriptor
+var File_actors_feature_community_comments_comment_items_proto protoreflect.FileDescriptor
 
-const file_actors_feature_comments_comment_items_proto_rawDesc = "" +
+const file_actors_feature_community_comments_comment_items_proto_rawDesc = "" +
 	"\n" +
-	"+actors/feature/comments/comment_items.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xe4\x02\n" +
+	"5actors/feature/community/comments/comment_items.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xe4\x02\n" +
 	"\vCommentItem\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
@@ -466,19 +466,19 @@ const file_actors_feature_comments_comment_items_proto_rawDesc = "" +
 	"\awidened\x18\x05 \x01(\rR\awidened:H\x9a\xb5\x18D\b\x81\x03\x1a6to list comments and their replies by time or by likes0\x03@\x01J\x01\x01X\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_comments_comment_items_proto_rawDescOnce sync.Once
-	file_actors_feature_comments_comment_items_proto_rawDescData []byte
+	file_actors_feature_community_comments_comment_items_proto_rawDescOnce sync.Once
+	file_actors_feature_community_comments_comment_items_proto_rawDescData []byte
 )
 
-func file_actors_feature_comments_comment_items_proto_rawDescGZIP() []byte {
-	file_actors_feature_comments_comment_items_proto_rawDescOnce.Do(func() {
-		file_actors_feature_comments_comment_items_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_comments_comment_items_proto_rawDesc), len(file_actors_feature_comments_comment_items_proto_rawDesc)))
+func file_actors_feature_community_comments_comment_items_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_comments_comment_items_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_comments_comment_items_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_comments_comment_items_proto_rawDesc), len(file_actors_feature_community_comments_comment_items_proto_rawDesc)))
 	})
-	return file_actors_feature_comments_comment_items_proto_rawDescData
+	return file_actors_feature_community_comments_comment_items_proto_rawDescData
 }
 
-var file_actors_feature_comments_comment_items_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
-var file_actors_feature_comments_comment_items_proto_goTypes = []any{
+var file_actors_feature_community_comments_comment_items_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_actors_feature_community_comments_comment_items_proto_goTypes = []any{
 	(*CommentItem)(nil),          // 0: kith.v1.CommentItem
 	(*ListCommentsResponse)(nil), // 1: kith.v1.ListCommentsResponse
 	(*Thread)(nil),               // 2: kith.v1.Thread
@@ -488,7 +488,7 @@ var file_actors_feature_comments_comment_items_proto_goTypes = []any{
 	(*Generated)(nil),            // 6: kith.v1.Generated
 	(*ErrorInfo)(nil),            // 7: kith.v1.ErrorInfo
 }
-var file_actors_feature_comments_comment_items_proto_depIdxs = []int32{
+var file_actors_feature_community_comments_comment_items_proto_depIdxs = []int32{
 	4, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
 	5, // 1: kith.v1.CommentItem.forwarded:type_name -> kith.v1.Forwarded
 	6, // 2: kith.v1.CommentItem.generated:type_name -> kith.v1.Generated
@@ -501,29 +501,29 @@ var file_actors_feature_comments_comment_items_proto_depIdxs = []int32{
 	0, // [0:5] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_comments_comment_items_proto_init() }
-func file_actors_feature_comments_comment_items_proto_init() {
-	if File_actors_feature_comments_comment_items_proto != nil {
+func init() { file_actors_feature_community_comments_comment_items_proto_init() }
+func file_actors_feature_community_comments_comment_items_proto_init() {
+	if File_actors_feature_community_comments_comment_items_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_comments_comment_items_proto_rawDesc), len(file_actors_feature_comments_comment_items_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_comments_comment_items_proto_rawDesc), len(file_actors_feature_community_comments_comment_items_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_actors_feature_comments_comment_items_proto_goTypes,
-		DependencyIndexes: file_actors_feature_comments_comment_items_proto_depIdxs,
-		MessageInfos:      file_actors_feature_comments_comment_items_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_comments_comment_items_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_comments_comment_items_proto_depIdxs,
+		MessageInfos:      file_actors_feature_community_comments_comment_items_proto_msgTypes,
 	}.Build()
-	File_actors_feature_comments_comment_items_proto = out.File
-	file_actors_feature_comments_comment_items_proto_goTypes = nil
-	file_actors_feature_comments_comment_items_proto_depIdxs = nil
+	File_actors_feature_community_comments_comment_items_proto = out.File
+	file_actors_feature_community_comments_comment_items_proto_goTypes = nil
+	file_actors_feature_community_comments_comment_items_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/comments/comments.proto
+// source: actors/feature/community/comments/comments.proto
 
 package pb
 
@@ -57,11 +57,11 @@ func (x ListCommentsRequest_Order) String() string {
 }
 
 func (ListCommentsRequest_Order) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_comments_comments_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_community_comments_comments_proto_enumTypes[0].Descriptor()
 }
 
 func (ListCommentsRequest_Order) Type() protoreflect.EnumType {
-	return &file_actors_feature_comments_comments_proto_enumTypes[0]
+	return &file_actors_feature_community_comments_comments_proto_enumTypes[0]
 }
 
 func (x ListCommentsRequest_Order) Number() protoreflect.EnumNumber {
@@ -70,7 +70,7 @@ func (x ListCommentsRequest_Order) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ListCommentsRequest_Order.Descriptor instead.
 func (ListCommentsRequest_Order) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{2, 0}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{2, 0}
 }
 
 type OpenThreadRequest struct {
@@ -83,7 +83,7 @@ type OpenThreadRequest struct {
 
 func (x *OpenThreadRequest) Reset() {
 	*x = OpenThreadRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[0]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -95,7 +95,7 @@ func (x *OpenThreadRequest) String() string {
 func (*OpenThreadRequest) ProtoMessage() {}
 
 func (x *OpenThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[0]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -108,7 +108,7 @@ func (x *OpenThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenThreadRequest.ProtoReflect.Descriptor instead.
 func (*OpenThreadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *OpenThreadRequest) GetConversationId() uint64 {
@@ -134,7 +134,7 @@ type OpenThreadResponse struct {
 
 func (x *OpenThreadResponse) Reset() {
 	*x = OpenThreadResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[1]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -146,7 +146,7 @@ func (x *OpenThreadResponse) String() string {
 func (*OpenThreadResponse) ProtoMessage() {}
 
 func (x *OpenThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[1]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -159,7 +159,7 @@ func (x *OpenThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenThreadResponse.ProtoReflect.Descriptor instead.
 func (*OpenThreadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *OpenThreadResponse) GetConversationId() uint64 {
@@ -189,7 +189,7 @@ type ListCommentsRequest struct {
 
 func (x *ListCommentsRequest) Reset() {
 	*x = ListCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[2]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -201,7 +201,7 @@ func (x *ListCommentsRequest) String() string {
 func (*ListCommentsRequest) ProtoMessage() {}
 
 func (x *ListCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[2]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -214,7 +214,7 @@ func (x *ListCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommentsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ListCommentsRequest) GetConversationId() uint64 {
@@ -277,7 +277,7 @@ type ThreadSummaryRequest struct {
 
 func (x *ThreadSummaryRequest) Reset() {
 	*x = ThreadSummaryRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[3]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -289,7 +289,7 @@ func (x *ThreadSummaryRequest) String() string {
 func (*ThreadSummaryRequest) ProtoMessage() {}
 
 func (x *ThreadSummaryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[3]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -302,7 +302,7 @@ func (x *ThreadSummaryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadSummaryRequest.ProtoReflect.Descriptor instead.
 func (*ThreadSummaryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ThreadSummaryRequest) GetConversationId() uint64 {
@@ -336,7 +336,7 @@ type ThreadSummaryResponse struct {
 
 func (x *ThreadSummaryResponse) Reset() {
 	*x = ThreadSummaryResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[4]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -348,7 +348,7 @@ func (x *ThreadSummaryResponse) String() string {
 func (*ThreadSummaryResponse) ProtoMessage() {}
 
 func (x *ThreadSummaryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[4]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -361,7 +361,7 @@ func (x *ThreadSummaryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadSummaryResponse.ProtoReflect.Descriptor instead.
 func (*ThreadSummaryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ThreadSummaryResponse) GetTotal() uint32 {
@@ -388,7 +388,7 @@ type ThreadStartedRequest struct {
 
 func (x *ThreadStartedRequest) Reset() {
 	*x = ThreadStartedRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[5]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -400,7 +400,7 @@ func (x *ThreadStartedRequest) String() string {
 func (*ThreadStartedRequest) ProtoMessage() {}
 
 func (x *ThreadStartedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[5]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -413,7 +413,7 @@ func (x *ThreadStartedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadStartedRequest.ProtoReflect.Descriptor instead.
 func (*ThreadStartedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ThreadStartedRequest) GetSeq() uint64 {
@@ -438,7 +438,7 @@ type ThreadStartedResponse struct {
 
 func (x *ThreadStartedResponse) Reset() {
 	*x = ThreadStartedResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[6]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +450,7 @@ func (x *ThreadStartedResponse) String() string {
 func (*ThreadStartedResponse) ProtoMessage() {}
 
 func (x *ThreadStartedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[6]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -463,7 +463,7 @@ func (x *ThreadStartedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadStartedResponse.ProtoReflect.Descriptor instead.
 func (*ThreadStartedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{6}
 }
 
 type ReviewThreadRequest struct {
@@ -475,7 +475,7 @@ type ReviewThreadRequest struct {
 
 func (x *ReviewThreadRequest) Reset() {
 	*x = ReviewThreadRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[7]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +487,7 @@ func (x *ReviewThreadRequest) String() string {
 func (*ReviewThreadRequest) ProtoMessage() {}
 
 func (x *ReviewThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[7]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +500,7 @@ func (x *ReviewThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewThreadRequest.ProtoReflect.Descriptor instead.
 func (*ReviewThreadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReviewThreadRequest) GetGone() bool {
@@ -518,7 +518,7 @@ type ReviewThreadResponse struct {
 
 func (x *ReviewThreadResponse) Reset() {
 	*x = ReviewThreadResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[8]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -530,7 +530,7 @@ func (x *ReviewThreadResponse) String() string {
 func (*ReviewThreadResponse) ProtoMessage() {}
 
 func (x *ReviewThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[8]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -543,7 +543,7 @@ func (x *ReviewThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewThreadResponse.ProtoReflect.Descriptor instead.
 func (*ReviewThreadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{8}
 }
 
 type EndThreadsRequest struct {
@@ -556,7 +556,7 @@ type EndThreadsRequest struct {
 
 func (x *EndThreadsRequest) Reset() {
 	*x = EndThreadsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[9]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -568,7 +568,7 @@ func (x *EndThreadsRequest) String() string {
 func (*EndThreadsRequest) ProtoMessage() {}
 
 func (x *EndThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[9]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -581,7 +581,7 @@ func (x *EndThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndThreadsRequest.ProtoReflect.Descriptor instead.
 func (*EndThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *EndThreadsRequest) GetFrom() uint64 {
@@ -606,7 +606,7 @@ type EndThreadsResponse struct {
 
 func (x *EndThreadsResponse) Reset() {
 	*x = EndThreadsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[10]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -618,7 +618,7 @@ func (x *EndThreadsResponse) String() string {
 func (*EndThreadsResponse) ProtoMessage() {}
 
 func (x *EndThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[10]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -631,7 +631,7 @@ func (x *EndThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndThreadsResponse.ProtoReflect.Descriptor instead.
 func (*EndThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{10}
 }
 
 type ClearThreadsRequest struct {
@@ -644,7 +644,7 @@ type ClearThreadsRequest struct {
 
 func (x *ClearThreadsRequest) Reset() {
 	*x = ClearThreadsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[11]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -656,7 +656,7 @@ func (x *ClearThreadsRequest) String() string {
 func (*ClearThreadsRequest) ProtoMessage() {}
 
 func (x *ClearThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[11]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -669,7 +669,7 @@ func (x *ClearThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearThreadsRequest.ProtoReflect.Descriptor instead.
 func (*ClearThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ClearThreadsRequest) GetUser() uint64 {
@@ -694,7 +694,7 @@ type ClearThreadsResponse struct {
 
 func (x *ClearThreadsResponse) Reset() {
 	*x = ClearThreadsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[12]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -706,7 +706,7 @@ func (x *ClearThreadsResponse) String() string {
 func (*ClearThreadsResponse) ProtoMessage() {}
 
 func (x *ClearThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[12]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -719,7 +719,7 @@ func (x *ClearThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearThreadsResponse.ProtoReflect.Descriptor instead.
 func (*ClearThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{12}
 }
 
 type ClearCommentsRequest struct {
@@ -731,7 +731,7 @@ type ClearCommentsRequest struct {
 
 func (x *ClearCommentsRequest) Reset() {
 	*x = ClearCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[13]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +743,7 @@ func (x *ClearCommentsRequest) String() string {
 func (*ClearCommentsRequest) ProtoMessage() {}
 
 func (x *ClearCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[13]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +756,7 @@ func (x *ClearCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearCommentsRequest.ProtoReflect.Descriptor instead.
 func (*ClearCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ClearCommentsRequest) GetUser() uint64 {
@@ -774,7 +774,7 @@ type ClearCommentsResponse struct {
 
 func (x *ClearCommentsResponse) Reset() {
 	*x = ClearCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[14]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -786,7 +786,7 @@ func (x *ClearCommentsResponse) String() string {
 func (*ClearCommentsResponse) ProtoMessage() {}
 
 func (x *ClearCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[14]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -799,7 +799,7 @@ func (x *ClearCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearCommentsResponse.ProtoReflect.Descriptor instead.
 func (*ClearCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{14}
 }
 
 type CommentDeletedRequest struct {
@@ -812,7 +812,7 @@ type CommentDeletedRequest struct {
 
 func (x *CommentDeletedRequest) Reset() {
 	*x = CommentDeletedRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[15]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +824,7 @@ func (x *CommentDeletedRequest) String() string {
 func (*CommentDeletedRequest) ProtoMessage() {}
 
 func (x *CommentDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[15]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -837,7 +837,7 @@ func (x *CommentDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommentDeletedRequest.ProtoReflect.Descriptor instead.
 func (*CommentDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CommentDeletedRequest) GetSeq() uint64 {
@@ -862,7 +862,7 @@ type CommentDeletedResponse struct {
 
 func (x *CommentDeletedResponse) Reset() {
 	*x = CommentDeletedResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[16]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +874,7 @@ func (x *CommentDeletedResponse) String() string {
 func (*CommentDeletedResponse) ProtoMessage() {}
 
 func (x *CommentDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[16]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +887,7 @@ func (x *CommentDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommentDeletedResponse.ProtoReflect.Descriptor instead.
 func (*CommentDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{16}
 }
 
 type UnlistCommentsRequest struct {
@@ -900,7 +900,7 @@ type UnlistCommentsRequest struct {
 
 func (x *UnlistCommentsRequest) Reset() {
 	*x = UnlistCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +912,7 @@ func (x *UnlistCommentsRequest) String() string {
 func (*UnlistCommentsRequest) ProtoMessage() {}
 
 func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +925,7 @@ func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsRequest.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UnlistCommentsRequest) GetFrom() uint64 {
@@ -950,7 +950,7 @@ type UnlistCommentsResponse struct {
 
 func (x *UnlistCommentsResponse) Reset() {
 	*x = UnlistCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +962,7 @@ func (x *UnlistCommentsResponse) String() string {
 func (*UnlistCommentsResponse) ProtoMessage() {}
 
 func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +975,7 @@ func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsResponse.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{18}
 }
 
 type AnnounceCommentsRequest struct {
@@ -986,7 +986,7 @@ type AnnounceCommentsRequest struct {
 
 func (x *AnnounceCommentsRequest) Reset() {
 	*x = AnnounceCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -998,7 +998,7 @@ func (x *AnnounceCommentsRequest) String() string {
 func (*AnnounceCommentsRequest) ProtoMessage() {}
 
 func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1011,7 +1011,7 @@ func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{19}
 }
 
 type AnnounceCommentsResponse struct {
@@ -1022,7 +1022,7 @@ type AnnounceCommentsResponse struct {
 
 func (x *AnnounceCommentsResponse) Reset() {
 	*x = AnnounceCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1034,7 @@ func (x *AnnounceCommentsResponse) String() string {
 func (*AnnounceCommentsResponse) ProtoMessage() {}
 
 func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1047,7 @@ func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{20}
 }
 
 type RetractNoticesRequest struct {
@@ -1061,7 +1061,7 @@ type RetractNoticesRequest struct {
 
 func (x *RetractNoticesRequest) Reset() {
 	*x = RetractNoticesRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1073,7 +1073,7 @@ func (x *RetractNoticesRequest) String() string {
 func (*RetractNoticesRequest) ProtoMessage() {}
 
 func (x *RetractNoticesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1086,7 +1086,7 @@ func (x *RetractNoticesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractNoticesRequest.ProtoReflect.Descriptor instead.
 func (*RetractNoticesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RetractNoticesRequest) GetSeq() uint64 {
@@ -1118,7 +1118,7 @@ type RetractNoticesResponse struct {
 
 func (x *RetractNoticesResponse) Reset() {
 	*x = RetractNoticesResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1130,7 +1130,7 @@ func (x *RetractNoticesResponse) String() string {
 func (*RetractNoticesResponse) ProtoMessage() {}
 
 func (x *RetractNoticesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1143,7 +1143,7 @@ func (x *RetractNoticesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractNoticesResponse.ProtoReflect.Descriptor instead.
 func (*RetractNoticesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{22}
 }
 
 type RetractNoticesPageRequest struct {
@@ -1156,7 +1156,7 @@ type RetractNoticesPageRequest struct {
 
 func (x *RetractNoticesPageRequest) Reset() {
 	*x = RetractNoticesPageRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1168,7 @@ func (x *RetractNoticesPageRequest) String() string {
 func (*RetractNoticesPageRequest) ProtoMessage() {}
 
 func (x *RetractNoticesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1181,7 @@ func (x *RetractNoticesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractNoticesPageRequest.ProtoReflect.Descriptor instead.
 func (*RetractNoticesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RetractNoticesPageRequest) GetFrom() uint64 {
@@ -1206,7 +1206,7 @@ type RetractNoticesPageResponse struct {
 
 func (x *RetractNoticesPageResponse) Reset() {
 	*x = RetractNoticesPageResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1218,7 @@ func (x *RetractNoticesPageResponse) String() string {
 func (*RetractNoticesPageResponse) ProtoMessage() {}
 
 func (x *RetractNoticesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1231,7 @@ func (x *RetractNoticesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractNoticesPageResponse.ProtoReflect.Descriptor instead.
 func (*RetractNoticesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{24}
 }
 
 // ThreadOpened is the first event of a thread. It is not delivered to clients.
@@ -1243,7 +1243,7 @@ type ThreadOpened struct {
 
 func (x *ThreadOpened) Reset() {
 	*x = ThreadOpened{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1255,7 @@ func (x *ThreadOpened) String() string {
 func (*ThreadOpened) ProtoMessage() {}
 
 func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1268,7 @@ func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadOpened.ProtoReflect.Descriptor instead.
 func (*ThreadOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{25}
 }
 
 // Commented is sent to a thread's subscribers when comments are added, edited or deleted, at most once per
@@ -1285,7 +1285,7 @@ type Commented struct {
 
 func (x *Commented) Reset() {
 	*x = Commented{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1297,7 @@ func (x *Commented) String() string {
 func (*Commented) ProtoMessage() {}
 
 func (x *Commented) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1310,7 @@ func (x *Commented) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commented.ProtoReflect.Descriptor instead.
 func (*Commented) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Commented) GetTotal() uint32 {
@@ -1338,7 +1338,7 @@ type ListedComment struct {
 
 func (x *ListedComment) Reset() {
 	*x = ListedComment{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1350,7 @@ func (x *ListedComment) String() string {
 func (*ListedComment) ProtoMessage() {}
 
 func (x *ListedComment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1363,7 @@ func (x *ListedComment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedComment.ProtoReflect.Descriptor instead.
 func (*ListedComment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{27}
 }
 
 // A DiscussedPost marks a post that has a thread, even an empty one.
@@ -1375,7 +1375,7 @@ type DiscussedPost struct {
 
 func (x *DiscussedPost) Reset() {
 	*x = DiscussedPost{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1387,7 +1387,7 @@ func (x *DiscussedPost) String() string {
 func (*DiscussedPost) ProtoMessage() {}
 
 func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1400,7 +1400,7 @@ func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscussedPost.ProtoReflect.Descriptor instead.
 func (*DiscussedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{28}
 }
 
 // A CommentedPost marks a post that has received a comment. Queries use it instead of DiscussedPost,
@@ -1413,7 +1413,7 @@ type CommentedPost struct {
 
 func (x *CommentedPost) Reset() {
 	*x = CommentedPost{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1425,7 @@ func (x *CommentedPost) String() string {
 func (*CommentedPost) ProtoMessage() {}
 
 func (x *CommentedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1438,7 @@ func (x *CommentedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommentedPost.ProtoReflect.Descriptor instead.
 func (*CommentedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{29}
 }
 
 // NoticeRecipients lists the members who were notified about a post or comment.
@@ -1451,7 +1451,7 @@ type NoticeRecipients struct {
 
 func (x *NoticeRecipients) Reset() {
 	*x = NoticeRecipients{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1463,7 +1463,7 @@ func (x *NoticeRecipients) String() string {
 func (*NoticeRecipients) ProtoMessage() {}
 
 func (x *NoticeRecipients) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_community_comments_comments_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1476,7 +1476,7 @@ func (x *NoticeRecipients) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoticeRecipients.ProtoReflect.Descriptor instead.
 func (*NoticeRecipients) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_community_comments_comments_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NoticeRecipients) GetMembers() []uint32 {
@@ -1486,11 +1486,11 @@ func (x *NoticeRecipients) GetMembers() []uint32 {
 	return nil
 }
 
-var File_actors_feature_comments_comments_proto protoreflect.FileDescriptor
+var File_actors_feature_community_comments_comments_proto protoreflect.FileDescriptor
 
-const file_actors_feature_comments_comments_proto_rawDesc = "" +
+const file_actors_feature_community_comments_comments_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/comments/comments.proto\x12\akith.v1\x1a+actors/feature/comments/comment_items.proto\x1a%actors/feature/posts/post_items.proto\x1a\x17actors/pb/options.proto\"N\n" +
+	"0actors/feature/community/comments/comments.proto\x12\akith.v1\x1a5actors/feature/community/comments/comment_items.proto\x1a/actors/feature/community/posts/post_items.proto\x1a\x17actors/pb/options.proto\"N\n" +
 	"\x11OpenThreadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
@@ -1583,20 +1583,20 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x0ftitle of thread\x12\x12Comments on a post\x1a&Комментарии к записи\"\x0f帖子的评论Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_comments_comments_proto_rawDescOnce sync.Once
-	file_actors_feature_comments_comments_proto_rawDescData []byte
+	file_actors_feature_community_comments_comments_proto_rawDescOnce sync.Once
+	file_actors_feature_community_comments_comments_proto_rawDescData []byte
 )
 
-func file_actors_feature_comments_comments_proto_rawDescGZIP() []byte {
-	file_actors_feature_comments_comments_proto_rawDescOnce.Do(func() {
-		file_actors_feature_comments_comments_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_comments_comments_proto_rawDesc), len(file_actors_feature_comments_comments_proto_rawDesc)))
+func file_actors_feature_community_comments_comments_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_comments_comments_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_comments_comments_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_comments_comments_proto_rawDesc), len(file_actors_feature_community_comments_comments_proto_rawDesc)))
 	})
-	return file_actors_feature_comments_comments_proto_rawDescData
+	return file_actors_feature_community_comments_comments_proto_rawDescData
 }
 
-var file_actors_feature_comments_comments_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
-var file_actors_feature_comments_comments_proto_goTypes = []any{
+var file_actors_feature_community_comments_comments_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_community_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_actors_feature_community_comments_comments_proto_goTypes = []any{
 	(ListCommentsRequest_Order)(0),     // 0: kith.v1.ListCommentsRequest.Order
 	(*OpenThreadRequest)(nil),          // 1: kith.v1.OpenThreadRequest
 	(*OpenThreadResponse)(nil),         // 2: kith.v1.OpenThreadResponse
@@ -1633,7 +1633,7 @@ var file_actors_feature_comments_comments_proto_goTypes = []any{
 	(*CommentItem)(nil),                // 33: kith.v1.CommentItem
 	(*ListCommentsResponse)(nil),       // 34: kith.v1.ListCommentsResponse
 }
-var file_actors_feature_comments_comments_proto_depIdxs = []int32{
+var file_actors_feature_community_comments_comments_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.ListCommentsRequest.order:type_name -> kith.v1.ListCommentsRequest.Order
 	32, // 1: kith.v1.ThreadSummaryRequest.access:type_name -> kith.v1.PostAccessResponse
 	33, // 2: kith.v1.ThreadSummaryResponse.latest:type_name -> kith.v1.CommentItem
@@ -1670,30 +1670,30 @@ var file_actors_feature_comments_comments_proto_depIdxs = []int32{
 	0,  // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_comments_comments_proto_init() }
-func file_actors_feature_comments_comments_proto_init() {
-	if File_actors_feature_comments_comments_proto != nil {
+func init() { file_actors_feature_community_comments_comments_proto_init() }
+func file_actors_feature_community_comments_comments_proto_init() {
+	if File_actors_feature_community_comments_comments_proto != nil {
 		return
 	}
-	file_actors_feature_comments_comment_items_proto_init()
-	file_actors_feature_posts_post_items_proto_init()
+	file_actors_feature_community_comments_comment_items_proto_init()
+	file_actors_feature_community_posts_post_items_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_comments_comments_proto_rawDesc), len(file_actors_feature_comments_comments_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_comments_comments_proto_rawDesc), len(file_actors_feature_community_comments_comments_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_comments_comments_proto_goTypes,
-		DependencyIndexes: file_actors_feature_comments_comments_proto_depIdxs,
-		EnumInfos:         file_actors_feature_comments_comments_proto_enumTypes,
-		MessageInfos:      file_actors_feature_comments_comments_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_comments_comments_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_comments_comments_proto_depIdxs,
+		EnumInfos:         file_actors_feature_community_comments_comments_proto_enumTypes,
+		MessageInfos:      file_actors_feature_community_comments_comments_proto_msgTypes,
 	}.Build()
-	File_actors_feature_comments_comments_proto = out.File
-	file_actors_feature_comments_comments_proto_goTypes = nil
-	file_actors_feature_comments_comments_proto_depIdxs = nil
+	File_actors_feature_community_comments_comments_proto = out.File
+	file_actors_feature_community_comments_comments_proto_goTypes = nil
+	file_actors_feature_community_comments_comments_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/consents/consents.proto
+// source: actors/feature/identity/consents/consents.proto
 
 package pb
 
@@ -33,7 +33,7 @@ type GiveConsentRequest struct {
 
 func (x *GiveConsentRequest) Reset() {
 	*x = GiveConsentRequest{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +45,7 @@ func (x *GiveConsentRequest) String() string {
 func (*GiveConsentRequest) ProtoMessage() {}
 
 func (x *GiveConsentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +58,7 @@ func (x *GiveConsentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GiveConsentRequest.ProtoReflect.Descriptor instead.
 func (*GiveConsentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *GiveConsentRequest) GetRequestId() string {
@@ -90,7 +90,7 @@ type GiveConsentResponse struct {
 
 func (x *GiveConsentResponse) Reset() {
 	*x = GiveConsentResponse{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -102,7 +102,7 @@ func (x *GiveConsentResponse) String() string {
 func (*GiveConsentResponse) ProtoMessage() {}
 
 func (x *GiveConsentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -115,7 +115,7 @@ func (x *GiveConsentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GiveConsentResponse.ProtoReflect.Descriptor instead.
 func (*GiveConsentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{1}
 }
 
 type WithdrawConsentRequest struct {
@@ -128,7 +128,7 @@ type WithdrawConsentRequest struct {
 
 func (x *WithdrawConsentRequest) Reset() {
 	*x = WithdrawConsentRequest{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -140,7 +140,7 @@ func (x *WithdrawConsentRequest) String() string {
 func (*WithdrawConsentRequest) ProtoMessage() {}
 
 func (x *WithdrawConsentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -153,7 +153,7 @@ func (x *WithdrawConsentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawConsentRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawConsentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *WithdrawConsentRequest) GetRequestId() string {
@@ -178,7 +178,7 @@ type WithdrawConsentResponse struct {
 
 func (x *WithdrawConsentResponse) Reset() {
 	*x = WithdrawConsentResponse{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -190,7 +190,7 @@ func (x *WithdrawConsentResponse) String() string {
 func (*WithdrawConsentResponse) ProtoMessage() {}
 
 func (x *WithdrawConsentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -203,7 +203,7 @@ func (x *WithdrawConsentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawConsentResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawConsentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{3}
 }
 
 type ListConsentsRequest struct {
@@ -214,7 +214,7 @@ type ListConsentsRequest struct {
 
 func (x *ListConsentsRequest) Reset() {
 	*x = ListConsentsRequest{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -226,7 +226,7 @@ func (x *ListConsentsRequest) String() string {
 func (*ListConsentsRequest) ProtoMessage() {}
 
 func (x *ListConsentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -239,7 +239,7 @@ func (x *ListConsentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConsentsRequest.ProtoReflect.Descriptor instead.
 func (*ListConsentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{4}
 }
 
 type ListConsentsResponse struct {
@@ -251,7 +251,7 @@ type ListConsentsResponse struct {
 
 func (x *ListConsentsResponse) Reset() {
 	*x = ListConsentsResponse{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -263,7 +263,7 @@ func (x *ListConsentsResponse) String() string {
 func (*ListConsentsResponse) ProtoMessage() {}
 
 func (x *ListConsentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -276,7 +276,7 @@ func (x *ListConsentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConsentsResponse.ProtoReflect.Descriptor instead.
 func (*ListConsentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListConsentsResponse) GetConsents() []*ConsentItem {
@@ -302,7 +302,7 @@ type ConsentItem struct {
 
 func (x *ConsentItem) Reset() {
 	*x = ConsentItem{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -314,7 +314,7 @@ func (x *ConsentItem) String() string {
 func (*ConsentItem) ProtoMessage() {}
 
 func (x *ConsentItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -327,7 +327,7 @@ func (x *ConsentItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsentItem.ProtoReflect.Descriptor instead.
 func (*ConsentItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ConsentItem) GetPurpose() string {
@@ -383,7 +383,7 @@ type ConsentHistoryRequest struct {
 
 func (x *ConsentHistoryRequest) Reset() {
 	*x = ConsentHistoryRequest{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -395,7 +395,7 @@ func (x *ConsentHistoryRequest) String() string {
 func (*ConsentHistoryRequest) ProtoMessage() {}
 
 func (x *ConsentHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -408,7 +408,7 @@ func (x *ConsentHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsentHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ConsentHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ConsentHistoryRequest) GetPurpose() string {
@@ -442,7 +442,7 @@ type ConsentHistoryResponse struct {
 
 func (x *ConsentHistoryResponse) Reset() {
 	*x = ConsentHistoryResponse{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -454,7 +454,7 @@ func (x *ConsentHistoryResponse) String() string {
 func (*ConsentHistoryResponse) ProtoMessage() {}
 
 func (x *ConsentHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -467,7 +467,7 @@ func (x *ConsentHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsentHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ConsentHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ConsentHistoryResponse) GetEntries() []*ConsentEntry {
@@ -497,7 +497,7 @@ type ConsentEntry struct {
 
 func (x *ConsentEntry) Reset() {
 	*x = ConsentEntry{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -509,7 +509,7 @@ func (x *ConsentEntry) String() string {
 func (*ConsentEntry) ProtoMessage() {}
 
 func (x *ConsentEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -522,7 +522,7 @@ func (x *ConsentEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsentEntry.ProtoReflect.Descriptor instead.
 func (*ConsentEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ConsentEntry) GetGiven() bool {
@@ -570,7 +570,7 @@ type ConsentGiven struct {
 
 func (x *ConsentGiven) Reset() {
 	*x = ConsentGiven{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -582,7 +582,7 @@ func (x *ConsentGiven) String() string {
 func (*ConsentGiven) ProtoMessage() {}
 
 func (x *ConsentGiven) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -595,7 +595,7 @@ func (x *ConsentGiven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsentGiven.ProtoReflect.Descriptor instead.
 func (*ConsentGiven) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ConsentGiven) GetPurpose() string {
@@ -616,7 +616,7 @@ type ConsentWithdrawn struct {
 
 func (x *ConsentWithdrawn) Reset() {
 	*x = ConsentWithdrawn{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +628,7 @@ func (x *ConsentWithdrawn) String() string {
 func (*ConsentWithdrawn) ProtoMessage() {}
 
 func (x *ConsentWithdrawn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +641,7 @@ func (x *ConsentWithdrawn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsentWithdrawn.ProtoReflect.Descriptor instead.
 func (*ConsentWithdrawn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ConsentWithdrawn) GetPurpose() string {
@@ -666,7 +666,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -678,7 +678,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_consents_consents_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_consents_consents_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -691,7 +691,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_consents_consents_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_identity_consents_consents_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Consent) GetGiven() bool {
@@ -729,11 +729,11 @@ func (x *Consent) GetRecipients() []string {
 	return nil
 }
 
-var File_actors_feature_consents_consents_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_consents_consents_proto protoreflect.FileDescriptor
 
-const file_actors_feature_consents_consents_proto_rawDesc = "" +
+const file_actors_feature_identity_consents_consents_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/consents/consents.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"m\n" +
+	"/actors/feature/identity/consents/consents.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"m\n" +
 	"\x12GiveConsentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1e\n" +
@@ -789,19 +789,19 @@ const file_actors_feature_consents_consents_proto_rawDesc = "" +
 	"\aHistory\x12\x1e.kith.v1.ConsentHistoryRequest\x1a\x1f.kith.v1.ConsentHistoryResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_consents_consents_proto_rawDescOnce sync.Once
-	file_actors_feature_consents_consents_proto_rawDescData []byte
+	file_actors_feature_identity_consents_consents_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_consents_consents_proto_rawDescData []byte
 )
 
-func file_actors_feature_consents_consents_proto_rawDescGZIP() []byte {
-	file_actors_feature_consents_consents_proto_rawDescOnce.Do(func() {
-		file_actors_feature_consents_consents_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_consents_consents_proto_rawDesc), len(file_actors_feature_consents_consents_proto_rawDesc)))
+func file_actors_feature_identity_consents_consents_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_consents_consents_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_consents_consents_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_consents_consents_proto_rawDesc), len(file_actors_feature_identity_consents_consents_proto_rawDesc)))
 	})
-	return file_actors_feature_consents_consents_proto_rawDescData
+	return file_actors_feature_identity_consents_consents_proto_rawDescData
 }
 
-var file_actors_feature_consents_consents_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
-var file_actors_feature_consents_consents_proto_goTypes = []any{
+var file_actors_feature_identity_consents_consents_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_actors_feature_identity_consents_consents_proto_goTypes = []any{
 	(*GiveConsentRequest)(nil),      // 0: kith.v1.GiveConsentRequest
 	(*GiveConsentResponse)(nil),     // 1: kith.v1.GiveConsentResponse
 	(*WithdrawConsentRequest)(nil),  // 2: kith.v1.WithdrawConsentRequest
@@ -816,7 +816,7 @@ var file_actors_feature_consents_consents_proto_goTypes = []any{
 	(*ConsentWithdrawn)(nil),        // 11: kith.v1.ConsentWithdrawn
 	(*Consent)(nil),                 // 12: kith.v1.Consent
 }
-var file_actors_feature_consents_consents_proto_depIdxs = []int32{
+var file_actors_feature_identity_consents_consents_proto_depIdxs = []int32{
 	6, // 0: kith.v1.ListConsentsResponse.consents:type_name -> kith.v1.ConsentItem
 	9, // 1: kith.v1.ConsentHistoryResponse.entries:type_name -> kith.v1.ConsentEntry
 	0, // 2: kith.v1.Consents.Give:input_type -> kith.v1.GiveConsentRequest
@@ -834,9 +834,9 @@ var file_actors_feature_consents_consents_proto_depIdxs = []int32{
 	0, // [0:2] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_consents_consents_proto_init() }
-func file_actors_feature_consents_consents_proto_init() {
-	if File_actors_feature_consents_consents_proto != nil {
+func init() { file_actors_feature_identity_consents_consents_proto_init() }
+func file_actors_feature_identity_consents_consents_proto_init() {
+	if File_actors_feature_identity_consents_consents_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -844,17 +844,17 @@ func file_actors_feature_consents_consents_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_consents_consents_proto_rawDesc), len(file_actors_feature_consents_consents_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_consents_consents_proto_rawDesc), len(file_actors_feature_identity_consents_consents_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_consents_consents_proto_goTypes,
-		DependencyIndexes: file_actors_feature_consents_consents_proto_depIdxs,
-		MessageInfos:      file_actors_feature_consents_consents_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_consents_consents_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_consents_consents_proto_depIdxs,
+		MessageInfos:      file_actors_feature_identity_consents_consents_proto_msgTypes,
 	}.Build()
-	File_actors_feature_consents_consents_proto = out.File
-	file_actors_feature_consents_consents_proto_goTypes = nil
-	file_actors_feature_consents_consents_proto_depIdxs = nil
+	File_actors_feature_identity_consents_consents_proto = out.File
+	file_actors_feature_identity_consents_consents_proto_goTypes = nil
+	file_actors_feature_identity_consents_consents_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/contacts/contacts.proto
+// source: actors/feature/users/contacts/contacts.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type OwnsNumberRequest struct {
 
 func (x *OwnsNumberRequest) Reset() {
 	*x = OwnsNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[0]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *OwnsNumberRequest) String() string {
 func (*OwnsNumberRequest) ProtoMessage() {}
 
 func (x *OwnsNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[0]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *OwnsNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnsNumberRequest.ProtoReflect.Descriptor instead.
 func (*OwnsNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *OwnsNumberRequest) GetUser() uint64 {
@@ -82,7 +82,7 @@ type OwnsNumberResponse struct {
 
 func (x *OwnsNumberResponse) Reset() {
 	*x = OwnsNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[1]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -94,7 +94,7 @@ func (x *OwnsNumberResponse) String() string {
 func (*OwnsNumberResponse) ProtoMessage() {}
 
 func (x *OwnsNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[1]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -107,7 +107,7 @@ func (x *OwnsNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnsNumberResponse.ProtoReflect.Descriptor instead.
 func (*OwnsNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *OwnsNumberResponse) GetYes() bool {
@@ -130,7 +130,7 @@ type SaveContactRequest struct {
 
 func (x *SaveContactRequest) Reset() {
 	*x = SaveContactRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[2]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -142,7 +142,7 @@ func (x *SaveContactRequest) String() string {
 func (*SaveContactRequest) ProtoMessage() {}
 
 func (x *SaveContactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[2]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -155,7 +155,7 @@ func (x *SaveContactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveContactRequest.ProtoReflect.Descriptor instead.
 func (*SaveContactRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SaveContactRequest) GetRequestId() string {
@@ -194,7 +194,7 @@ type SaveContactResponse struct {
 
 func (x *SaveContactResponse) Reset() {
 	*x = SaveContactResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[3]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +206,7 @@ func (x *SaveContactResponse) String() string {
 func (*SaveContactResponse) ProtoMessage() {}
 
 func (x *SaveContactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[3]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +219,7 @@ func (x *SaveContactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveContactResponse.ProtoReflect.Descriptor instead.
 func (*SaveContactResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{3}
 }
 
 type RemoveContactRequest struct {
@@ -232,7 +232,7 @@ type RemoveContactRequest struct {
 
 func (x *RemoveContactRequest) Reset() {
 	*x = RemoveContactRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[4]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -244,7 +244,7 @@ func (x *RemoveContactRequest) String() string {
 func (*RemoveContactRequest) ProtoMessage() {}
 
 func (x *RemoveContactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[4]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -257,7 +257,7 @@ func (x *RemoveContactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveContactRequest.ProtoReflect.Descriptor instead.
 func (*RemoveContactRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RemoveContactRequest) GetRequestId() string {
@@ -282,7 +282,7 @@ type RemoveContactResponse struct {
 
 func (x *RemoveContactResponse) Reset() {
 	*x = RemoveContactResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[5]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -294,7 +294,7 @@ func (x *RemoveContactResponse) String() string {
 func (*RemoveContactResponse) ProtoMessage() {}
 
 func (x *RemoveContactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[5]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -307,7 +307,7 @@ func (x *RemoveContactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveContactResponse.ProtoReflect.Descriptor instead.
 func (*RemoveContactResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{5}
 }
 
 type ListContactsRequest struct {
@@ -320,7 +320,7 @@ type ListContactsRequest struct {
 
 func (x *ListContactsRequest) Reset() {
 	*x = ListContactsRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[6]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -332,7 +332,7 @@ func (x *ListContactsRequest) String() string {
 func (*ListContactsRequest) ProtoMessage() {}
 
 func (x *ListContactsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[6]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -345,7 +345,7 @@ func (x *ListContactsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContactsRequest.ProtoReflect.Descriptor instead.
 func (*ListContactsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListContactsRequest) GetCursor() string {
@@ -372,7 +372,7 @@ type ListContactsResponse struct {
 
 func (x *ListContactsResponse) Reset() {
 	*x = ListContactsResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[7]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -384,7 +384,7 @@ func (x *ListContactsResponse) String() string {
 func (*ListContactsResponse) ProtoMessage() {}
 
 func (x *ListContactsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[7]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -397,7 +397,7 @@ func (x *ListContactsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContactsResponse.ProtoReflect.Descriptor instead.
 func (*ListContactsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListContactsResponse) GetContacts() []*SavedContact {
@@ -427,7 +427,7 @@ type ImportContactsRequest struct {
 
 func (x *ImportContactsRequest) Reset() {
 	*x = ImportContactsRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[8]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -439,7 +439,7 @@ func (x *ImportContactsRequest) String() string {
 func (*ImportContactsRequest) ProtoMessage() {}
 
 func (x *ImportContactsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[8]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -452,7 +452,7 @@ func (x *ImportContactsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportContactsRequest.ProtoReflect.Descriptor instead.
 func (*ImportContactsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ImportContactsRequest) GetRequestId() string {
@@ -488,7 +488,7 @@ type PhoneContact struct {
 
 func (x *PhoneContact) Reset() {
 	*x = PhoneContact{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[9]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +500,7 @@ func (x *PhoneContact) String() string {
 func (*PhoneContact) ProtoMessage() {}
 
 func (x *PhoneContact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[9]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +513,7 @@ func (x *PhoneContact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PhoneContact.ProtoReflect.Descriptor instead.
 func (*PhoneContact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PhoneContact) GetPhoneNumber() string {
@@ -546,7 +546,7 @@ type ImportContactsResponse struct {
 
 func (x *ImportContactsResponse) Reset() {
 	*x = ImportContactsResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[10]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -558,7 +558,7 @@ func (x *ImportContactsResponse) String() string {
 func (*ImportContactsResponse) ProtoMessage() {}
 
 func (x *ImportContactsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[10]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -571,7 +571,7 @@ func (x *ImportContactsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportContactsResponse.ProtoReflect.Descriptor instead.
 func (*ImportContactsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ImportContactsResponse) GetSkipped() uint32 {
@@ -590,7 +590,7 @@ type ForgetContactsRequest struct {
 
 func (x *ForgetContactsRequest) Reset() {
 	*x = ForgetContactsRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[11]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -602,7 +602,7 @@ func (x *ForgetContactsRequest) String() string {
 func (*ForgetContactsRequest) ProtoMessage() {}
 
 func (x *ForgetContactsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[11]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -615,7 +615,7 @@ func (x *ForgetContactsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetContactsRequest.ProtoReflect.Descriptor instead.
 func (*ForgetContactsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForgetContactsRequest) GetRequestId() string {
@@ -633,7 +633,7 @@ type ForgetContactsResponse struct {
 
 func (x *ForgetContactsResponse) Reset() {
 	*x = ForgetContactsResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[12]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +645,7 @@ func (x *ForgetContactsResponse) String() string {
 func (*ForgetContactsResponse) ProtoMessage() {}
 
 func (x *ForgetContactsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[12]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +658,7 @@ func (x *ForgetContactsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetContactsResponse.ProtoReflect.Descriptor instead.
 func (*ForgetContactsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{12}
 }
 
 type ListInvitableRequest struct {
@@ -670,7 +670,7 @@ type ListInvitableRequest struct {
 
 func (x *ListInvitableRequest) Reset() {
 	*x = ListInvitableRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[13]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +682,7 @@ func (x *ListInvitableRequest) String() string {
 func (*ListInvitableRequest) ProtoMessage() {}
 
 func (x *ListInvitableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[13]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +695,7 @@ func (x *ListInvitableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInvitableRequest.ProtoReflect.Descriptor instead.
 func (*ListInvitableRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListInvitableRequest) GetCursor() string {
@@ -715,7 +715,7 @@ type ListInvitableResponse struct {
 
 func (x *ListInvitableResponse) Reset() {
 	*x = ListInvitableResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[14]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -727,7 +727,7 @@ func (x *ListInvitableResponse) String() string {
 func (*ListInvitableResponse) ProtoMessage() {}
 
 func (x *ListInvitableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[14]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -740,7 +740,7 @@ func (x *ListInvitableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInvitableResponse.ProtoReflect.Descriptor instead.
 func (*ListInvitableResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListInvitableResponse) GetContacts() []*InvitableContact {
@@ -771,7 +771,7 @@ type InvitableContact struct {
 
 func (x *InvitableContact) Reset() {
 	*x = InvitableContact{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -783,7 +783,7 @@ func (x *InvitableContact) String() string {
 func (*InvitableContact) ProtoMessage() {}
 
 func (x *InvitableContact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -796,7 +796,7 @@ func (x *InvitableContact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitableContact.ProtoReflect.Descriptor instead.
 func (*InvitableContact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *InvitableContact) GetFirstName() string {
@@ -830,7 +830,7 @@ type CountImportsRequest struct {
 
 func (x *CountImportsRequest) Reset() {
 	*x = CountImportsRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -842,7 +842,7 @@ func (x *CountImportsRequest) String() string {
 func (*CountImportsRequest) ProtoMessage() {}
 
 func (x *CountImportsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -855,7 +855,7 @@ func (x *CountImportsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountImportsRequest.ProtoReflect.Descriptor instead.
 func (*CountImportsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CountImportsRequest) GetNumbers() []string {
@@ -880,7 +880,7 @@ type CountImportsResponse struct {
 
 func (x *CountImportsResponse) Reset() {
 	*x = CountImportsResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +892,7 @@ func (x *CountImportsResponse) String() string {
 func (*CountImportsResponse) ProtoMessage() {}
 
 func (x *CountImportsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +905,7 @@ func (x *CountImportsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountImportsResponse.ProtoReflect.Descriptor instead.
 func (*CountImportsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{17}
 }
 
 type GetImportCountsRequest struct {
@@ -918,7 +918,7 @@ type GetImportCountsRequest struct {
 
 func (x *GetImportCountsRequest) Reset() {
 	*x = GetImportCountsRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -930,7 +930,7 @@ func (x *GetImportCountsRequest) String() string {
 func (*GetImportCountsRequest) ProtoMessage() {}
 
 func (x *GetImportCountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -943,7 +943,7 @@ func (x *GetImportCountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetImportCountsRequest.ProtoReflect.Descriptor instead.
 func (*GetImportCountsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetImportCountsRequest) GetShard() string {
@@ -969,7 +969,7 @@ type GetImportCountsResponse struct {
 
 func (x *GetImportCountsResponse) Reset() {
 	*x = GetImportCountsResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +981,7 @@ func (x *GetImportCountsResponse) String() string {
 func (*GetImportCountsResponse) ProtoMessage() {}
 
 func (x *GetImportCountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +994,7 @@ func (x *GetImportCountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetImportCountsResponse.ProtoReflect.Descriptor instead.
 func (*GetImportCountsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetImportCountsResponse) GetCounts() []int32 {
@@ -1014,7 +1014,7 @@ type LookUpNumbersRequest struct {
 
 func (x *LookUpNumbersRequest) Reset() {
 	*x = LookUpNumbersRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +1026,7 @@ func (x *LookUpNumbersRequest) String() string {
 func (*LookUpNumbersRequest) ProtoMessage() {}
 
 func (x *LookUpNumbersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +1039,7 @@ func (x *LookUpNumbersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpNumbersRequest.ProtoReflect.Descriptor instead.
 func (*LookUpNumbersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *LookUpNumbersRequest) GetNumbers() []string {
@@ -1064,7 +1064,7 @@ type LookUpNumbersResponse struct {
 
 func (x *LookUpNumbersResponse) Reset() {
 	*x = LookUpNumbersResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1076,7 +1076,7 @@ func (x *LookUpNumbersResponse) String() string {
 func (*LookUpNumbersResponse) ProtoMessage() {}
 
 func (x *LookUpNumbersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1089,7 +1089,7 @@ func (x *LookUpNumbersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpNumbersResponse.ProtoReflect.Descriptor instead.
 func (*LookUpNumbersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{21}
 }
 
 type ClearContactsRequest struct {
@@ -1101,7 +1101,7 @@ type ClearContactsRequest struct {
 
 func (x *ClearContactsRequest) Reset() {
 	*x = ClearContactsRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1113,7 +1113,7 @@ func (x *ClearContactsRequest) String() string {
 func (*ClearContactsRequest) ProtoMessage() {}
 
 func (x *ClearContactsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1126,7 +1126,7 @@ func (x *ClearContactsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearContactsRequest.ProtoReflect.Descriptor instead.
 func (*ClearContactsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ClearContactsRequest) GetAfter() uint64 {
@@ -1144,7 +1144,7 @@ type ClearContactsResponse struct {
 
 func (x *ClearContactsResponse) Reset() {
 	*x = ClearContactsResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1156,7 +1156,7 @@ func (x *ClearContactsResponse) String() string {
 func (*ClearContactsResponse) ProtoMessage() {}
 
 func (x *ClearContactsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1169,7 +1169,7 @@ func (x *ClearContactsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearContactsResponse.ProtoReflect.Descriptor instead.
 func (*ClearContactsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{23}
 }
 
 type UnlinkContactRequest struct {
@@ -1182,7 +1182,7 @@ type UnlinkContactRequest struct {
 
 func (x *UnlinkContactRequest) Reset() {
 	*x = UnlinkContactRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1194,7 @@ func (x *UnlinkContactRequest) String() string {
 func (*UnlinkContactRequest) ProtoMessage() {}
 
 func (x *UnlinkContactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1207,7 @@ func (x *UnlinkContactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkContactRequest.ProtoReflect.Descriptor instead.
 func (*UnlinkContactRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UnlinkContactRequest) GetUser() uint64 {
@@ -1232,7 +1232,7 @@ type UnlinkContactResponse struct {
 
 func (x *UnlinkContactResponse) Reset() {
 	*x = UnlinkContactResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1244,7 +1244,7 @@ func (x *UnlinkContactResponse) String() string {
 func (*UnlinkContactResponse) ProtoMessage() {}
 
 func (x *UnlinkContactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1257,7 @@ func (x *UnlinkContactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkContactResponse.ProtoReflect.Descriptor instead.
 func (*UnlinkContactResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{25}
 }
 
 type FindNumberRequest struct {
@@ -1270,7 +1270,7 @@ type FindNumberRequest struct {
 
 func (x *FindNumberRequest) Reset() {
 	*x = FindNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1282,7 +1282,7 @@ func (x *FindNumberRequest) String() string {
 func (*FindNumberRequest) ProtoMessage() {}
 
 func (x *FindNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,7 +1295,7 @@ func (x *FindNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNumberRequest.ProtoReflect.Descriptor instead.
 func (*FindNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FindNumberRequest) GetNumber() string {
@@ -1322,7 +1322,7 @@ type FindNumberResponse struct {
 
 func (x *FindNumberResponse) Reset() {
 	*x = FindNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1334,7 @@ func (x *FindNumberResponse) String() string {
 func (*FindNumberResponse) ProtoMessage() {}
 
 func (x *FindNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1347,7 @@ func (x *FindNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNumberResponse.ProtoReflect.Descriptor instead.
 func (*FindNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FindNumberResponse) GetUserId() string {
@@ -1374,7 +1374,7 @@ type MayFindNumberRequest struct {
 
 func (x *MayFindNumberRequest) Reset() {
 	*x = MayFindNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[28]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1386,7 +1386,7 @@ func (x *MayFindNumberRequest) String() string {
 func (*MayFindNumberRequest) ProtoMessage() {}
 
 func (x *MayFindNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[28]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1399,7 +1399,7 @@ func (x *MayFindNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFindNumberRequest.ProtoReflect.Descriptor instead.
 func (*MayFindNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MayFindNumberRequest) GetUserId() string {
@@ -1426,7 +1426,7 @@ type MayFindNumberResponse struct {
 
 func (x *MayFindNumberResponse) Reset() {
 	*x = MayFindNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[29]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1438,7 @@ func (x *MayFindNumberResponse) String() string {
 func (*MayFindNumberResponse) ProtoMessage() {}
 
 func (x *MayFindNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[29]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1451,7 @@ func (x *MayFindNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFindNumberResponse.ProtoReflect.Descriptor instead.
 func (*MayFindNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MayFindNumberResponse) GetYes() bool {
@@ -1479,7 +1479,7 @@ type ClaimNumberRequest struct {
 
 func (x *ClaimNumberRequest) Reset() {
 	*x = ClaimNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[30]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1491,7 @@ func (x *ClaimNumberRequest) String() string {
 func (*ClaimNumberRequest) ProtoMessage() {}
 
 func (x *ClaimNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[30]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1504,7 @@ func (x *ClaimNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNumberRequest.ProtoReflect.Descriptor instead.
 func (*ClaimNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ClaimNumberRequest) GetNumber() string {
@@ -1536,7 +1536,7 @@ type ClaimNumberResponse struct {
 
 func (x *ClaimNumberResponse) Reset() {
 	*x = ClaimNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[31]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1548,7 @@ func (x *ClaimNumberResponse) String() string {
 func (*ClaimNumberResponse) ProtoMessage() {}
 
 func (x *ClaimNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[31]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1561,7 @@ func (x *ClaimNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNumberResponse.ProtoReflect.Descriptor instead.
 func (*ClaimNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{31}
 }
 
 type NumberLostRequest struct {
@@ -1574,7 +1574,7 @@ type NumberLostRequest struct {
 
 func (x *NumberLostRequest) Reset() {
 	*x = NumberLostRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[32]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1586,7 +1586,7 @@ func (x *NumberLostRequest) String() string {
 func (*NumberLostRequest) ProtoMessage() {}
 
 func (x *NumberLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[32]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1599,7 +1599,7 @@ func (x *NumberLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberLostRequest.ProtoReflect.Descriptor instead.
 func (*NumberLostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NumberLostRequest) GetNumber() string {
@@ -1624,7 +1624,7 @@ type NumberLostResponse struct {
 
 func (x *NumberLostResponse) Reset() {
 	*x = NumberLostResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[33]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1636,7 @@ func (x *NumberLostResponse) String() string {
 func (*NumberLostResponse) ProtoMessage() {}
 
 func (x *NumberLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[33]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1649,7 @@ func (x *NumberLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberLostResponse.ProtoReflect.Descriptor instead.
 func (*NumberLostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{33}
 }
 
 // ContactChanged is sent to a user's devices when a contact is added, renamed or removed. Refetch the
@@ -1663,7 +1663,7 @@ type ContactChanged struct {
 
 func (x *ContactChanged) Reset() {
 	*x = ContactChanged{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[34]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1675,7 @@ func (x *ContactChanged) String() string {
 func (*ContactChanged) ProtoMessage() {}
 
 func (x *ContactChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[34]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1688,7 @@ func (x *ContactChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactChanged.ProtoReflect.Descriptor instead.
 func (*ContactChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ContactChanged) GetUserId() string {
@@ -1713,7 +1713,7 @@ type ContactBook struct {
 
 func (x *ContactBook) Reset() {
 	*x = ContactBook{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[35]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1725,7 @@ func (x *ContactBook) String() string {
 func (*ContactBook) ProtoMessage() {}
 
 func (x *ContactBook) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[35]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1738,7 @@ func (x *ContactBook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactBook.ProtoReflect.Descriptor instead.
 func (*ContactBook) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ContactBook) GetContacts() uint32 {
@@ -1794,7 +1794,7 @@ type OwnNumber struct {
 
 func (x *OwnNumber) Reset() {
 	*x = OwnNumber{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[36]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1806,7 +1806,7 @@ func (x *OwnNumber) String() string {
 func (*OwnNumber) ProtoMessage() {}
 
 func (x *OwnNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[36]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1819,7 +1819,7 @@ func (x *OwnNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnNumber.ProtoReflect.Descriptor instead.
 func (*OwnNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *OwnNumber) GetNumber() string {
@@ -1848,7 +1848,7 @@ type NumberHolder struct {
 
 func (x *NumberHolder) Reset() {
 	*x = NumberHolder{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[37]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +1860,7 @@ func (x *NumberHolder) String() string {
 func (*NumberHolder) ProtoMessage() {}
 
 func (x *NumberHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[37]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +1873,7 @@ func (x *NumberHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberHolder.ProtoReflect.Descriptor instead.
 func (*NumberHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *NumberHolder) GetUserId() string {
@@ -1907,7 +1907,7 @@ type ImportCount struct {
 
 func (x *ImportCount) Reset() {
 	*x = ImportCount{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[38]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +1919,7 @@ func (x *ImportCount) String() string {
 func (*ImportCount) ProtoMessage() {}
 
 func (x *ImportCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[38]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +1932,7 @@ func (x *ImportCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCount.ProtoReflect.Descriptor instead.
 func (*ImportCount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ImportCount) GetCount() int32 {
@@ -1955,7 +1955,7 @@ type ImportedContact struct {
 
 func (x *ImportedContact) Reset() {
 	*x = ImportedContact{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[39]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1967,7 +1967,7 @@ func (x *ImportedContact) String() string {
 func (*ImportedContact) ProtoMessage() {}
 
 func (x *ImportedContact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[39]
+	mi := &file_actors_feature_users_contacts_contacts_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1980,7 +1980,7 @@ func (x *ImportedContact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedContact.ProtoReflect.Descriptor instead.
 func (*ImportedContact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_users_contacts_contacts_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ImportedContact) GetFirstName() string {
@@ -2011,11 +2011,11 @@ func (x *ImportedContact) GetSpent() bool {
 	return false
 }
 
-var File_actors_feature_contacts_contacts_proto protoreflect.FileDescriptor
+var File_actors_feature_users_contacts_contacts_proto protoreflect.FileDescriptor
 
-const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
+const file_actors_feature_users_contacts_contacts_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/contacts/contacts.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"J\n" +
+	",actors/feature/users/contacts/contacts.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"J\n" +
 	"\x11OwnsNumberRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12!\n" +
 	"\fphone_number\x18\x02 \x01(\tR\vphoneNumber\"&\n" +
@@ -2162,19 +2162,19 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"Tto suggest whom to invite, by counting the address books that contain a phone number\x1a\x99\x01чтобы подсказывать, кого пригласить, по числу адресных книг с этим номером телефона\"N用于统计包含某个电话号码的通讯录数量，以建议邀请对象Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_contacts_contacts_proto_rawDescOnce sync.Once
-	file_actors_feature_contacts_contacts_proto_rawDescData []byte
+	file_actors_feature_users_contacts_contacts_proto_rawDescOnce sync.Once
+	file_actors_feature_users_contacts_contacts_proto_rawDescData []byte
 )
 
-func file_actors_feature_contacts_contacts_proto_rawDescGZIP() []byte {
-	file_actors_feature_contacts_contacts_proto_rawDescOnce.Do(func() {
-		file_actors_feature_contacts_contacts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_contacts_contacts_proto_rawDesc), len(file_actors_feature_contacts_contacts_proto_rawDesc)))
+func file_actors_feature_users_contacts_contacts_proto_rawDescGZIP() []byte {
+	file_actors_feature_users_contacts_contacts_proto_rawDescOnce.Do(func() {
+		file_actors_feature_users_contacts_contacts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_users_contacts_contacts_proto_rawDesc), len(file_actors_feature_users_contacts_contacts_proto_rawDesc)))
 	})
-	return file_actors_feature_contacts_contacts_proto_rawDescData
+	return file_actors_feature_users_contacts_contacts_proto_rawDescData
 }
 
-var file_actors_feature_contacts_contacts_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
-var file_actors_feature_contacts_contacts_proto_goTypes = []any{
+var file_actors_feature_users_contacts_contacts_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_actors_feature_users_contacts_contacts_proto_goTypes = []any{
 	(*OwnsNumberRequest)(nil),       // 0: kith.v1.OwnsNumberRequest
 	(*OwnsNumberResponse)(nil),      // 1: kith.v1.OwnsNumberResponse
 	(*SaveContactRequest)(nil),      // 2: kith.v1.SaveContactRequest
@@ -2217,7 +2217,7 @@ var file_actors_feature_contacts_contacts_proto_goTypes = []any{
 	(*ImportedContact)(nil),         // 39: kith.v1.ImportedContact
 	(*SavedContact)(nil),            // 40: kith.v1.SavedContact
 }
-var file_actors_feature_contacts_contacts_proto_depIdxs = []int32{
+var file_actors_feature_users_contacts_contacts_proto_depIdxs = []int32{
 	40, // 0: kith.v1.ListContactsResponse.contacts:type_name -> kith.v1.SavedContact
 	9,  // 1: kith.v1.ImportContactsRequest.contacts:type_name -> kith.v1.PhoneContact
 	15, // 2: kith.v1.ListInvitableResponse.contacts:type_name -> kith.v1.InvitableContact
@@ -2260,9 +2260,9 @@ var file_actors_feature_contacts_contacts_proto_depIdxs = []int32{
 	0,  // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_contacts_contacts_proto_init() }
-func file_actors_feature_contacts_contacts_proto_init() {
-	if File_actors_feature_contacts_contacts_proto != nil {
+func init() { file_actors_feature_users_contacts_contacts_proto_init() }
+func file_actors_feature_users_contacts_contacts_proto_init() {
+	if File_actors_feature_users_contacts_contacts_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -2271,17 +2271,17 @@ func file_actors_feature_contacts_contacts_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_contacts_contacts_proto_rawDesc), len(file_actors_feature_contacts_contacts_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_users_contacts_contacts_proto_rawDesc), len(file_actors_feature_users_contacts_contacts_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_contacts_contacts_proto_goTypes,
-		DependencyIndexes: file_actors_feature_contacts_contacts_proto_depIdxs,
-		MessageInfos:      file_actors_feature_contacts_contacts_proto_msgTypes,
+		GoTypes:           file_actors_feature_users_contacts_contacts_proto_goTypes,
+		DependencyIndexes: file_actors_feature_users_contacts_contacts_proto_depIdxs,
+		MessageInfos:      file_actors_feature_users_contacts_contacts_proto_msgTypes,
 	}.Build()
-	File_actors_feature_contacts_contacts_proto = out.File
-	file_actors_feature_contacts_contacts_proto_goTypes = nil
-	file_actors_feature_contacts_contacts_proto_depIdxs = nil
+	File_actors_feature_users_contacts_contacts_proto = out.File
+	file_actors_feature_users_contacts_contacts_proto_goTypes = nil
+	file_actors_feature_users_contacts_contacts_proto_depIdxs = nil
 }

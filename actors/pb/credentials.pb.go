@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/signin/credentials.proto
+// source: actors/feature/identity/signin/credentials.proto
 
 package pb
 
@@ -29,7 +29,7 @@ type ListCredentialsRequest struct {
 
 func (x *ListCredentialsRequest) Reset() {
 	*x = ListCredentialsRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -41,7 +41,7 @@ func (x *ListCredentialsRequest) String() string {
 func (*ListCredentialsRequest) ProtoMessage() {}
 
 func (x *ListCredentialsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -54,7 +54,7 @@ func (x *ListCredentialsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCredentialsRequest.ProtoReflect.Descriptor instead.
 func (*ListCredentialsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{0}
 }
 
 type ListCredentialsResponse struct {
@@ -77,7 +77,7 @@ type ListCredentialsResponse struct {
 
 func (x *ListCredentialsResponse) Reset() {
 	*x = ListCredentialsResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -89,7 +89,7 @@ func (x *ListCredentialsResponse) String() string {
 func (*ListCredentialsResponse) ProtoMessage() {}
 
 func (x *ListCredentialsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -102,7 +102,7 @@ func (x *ListCredentialsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCredentialsResponse.ProtoReflect.Descriptor instead.
 func (*ListCredentialsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListCredentialsResponse) GetCredentials() []*CredentialItem {
@@ -193,7 +193,7 @@ type FormerCredentialItem struct {
 
 func (x *FormerCredentialItem) Reset() {
 	*x = FormerCredentialItem{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -205,7 +205,7 @@ func (x *FormerCredentialItem) String() string {
 func (*FormerCredentialItem) ProtoMessage() {}
 
 func (x *FormerCredentialItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -218,7 +218,7 @@ func (x *FormerCredentialItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerCredentialItem.ProtoReflect.Descriptor instead.
 func (*FormerCredentialItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *FormerCredentialItem) GetLeftAt() int64 {
@@ -261,7 +261,7 @@ type ReclaimItem struct {
 
 func (x *ReclaimItem) Reset() {
 	*x = ReclaimItem{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -273,7 +273,7 @@ func (x *ReclaimItem) String() string {
 func (*ReclaimItem) ProtoMessage() {}
 
 func (x *ReclaimItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -286,7 +286,7 @@ func (x *ReclaimItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimItem.ProtoReflect.Descriptor instead.
 func (*ReclaimItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ReclaimItem) GetAt() int64 {
@@ -315,7 +315,7 @@ type CredentialItem struct {
 
 func (x *CredentialItem) Reset() {
 	*x = CredentialItem{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -327,7 +327,7 @@ func (x *CredentialItem) String() string {
 func (*CredentialItem) ProtoMessage() {}
 
 func (x *CredentialItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -340,7 +340,7 @@ func (x *CredentialItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialItem.ProtoReflect.Descriptor instead.
 func (*CredentialItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CredentialItem) GetId() uint32 {
@@ -384,7 +384,7 @@ type UnusualSignIn struct {
 
 func (x *UnusualSignIn) Reset() {
 	*x = UnusualSignIn{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -396,7 +396,7 @@ func (x *UnusualSignIn) String() string {
 func (*UnusualSignIn) ProtoMessage() {}
 
 func (x *UnusualSignIn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -409,7 +409,7 @@ func (x *UnusualSignIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnusualSignIn.ProtoReflect.Descriptor instead.
 func (*UnusualSignIn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *UnusualSignIn) GetDeviceId() string {
@@ -446,7 +446,7 @@ type ConfirmIdentityRequest struct {
 
 func (x *ConfirmIdentityRequest) Reset() {
 	*x = ConfirmIdentityRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -458,7 +458,7 @@ func (x *ConfirmIdentityRequest) String() string {
 func (*ConfirmIdentityRequest) ProtoMessage() {}
 
 func (x *ConfirmIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -471,7 +471,7 @@ func (x *ConfirmIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmIdentityRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ConfirmIdentityRequest) GetProof() *Proof {
@@ -503,7 +503,7 @@ type ConfirmIdentityResponse struct {
 
 func (x *ConfirmIdentityResponse) Reset() {
 	*x = ConfirmIdentityResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -515,7 +515,7 @@ func (x *ConfirmIdentityResponse) String() string {
 func (*ConfirmIdentityResponse) ProtoMessage() {}
 
 func (x *ConfirmIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -528,7 +528,7 @@ func (x *ConfirmIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmIdentityResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{7}
 }
 
 type AddCredentialRequest struct {
@@ -549,7 +549,7 @@ type AddCredentialRequest struct {
 
 func (x *AddCredentialRequest) Reset() {
 	*x = AddCredentialRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -561,7 +561,7 @@ func (x *AddCredentialRequest) String() string {
 func (*AddCredentialRequest) ProtoMessage() {}
 
 func (x *AddCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -574,7 +574,7 @@ func (x *AddCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCredentialRequest.ProtoReflect.Descriptor instead.
 func (*AddCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AddCredentialRequest) GetProof() *Proof {
@@ -627,7 +627,7 @@ type AddCredentialResponse struct {
 
 func (x *AddCredentialResponse) Reset() {
 	*x = AddCredentialResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -639,7 +639,7 @@ func (x *AddCredentialResponse) String() string {
 func (*AddCredentialResponse) ProtoMessage() {}
 
 func (x *AddCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -652,7 +652,7 @@ func (x *AddCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCredentialResponse.ProtoReflect.Descriptor instead.
 func (*AddCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{9}
 }
 
 type NewPasskeyRequest struct {
@@ -664,7 +664,7 @@ type NewPasskeyRequest struct {
 
 func (x *NewPasskeyRequest) Reset() {
 	*x = NewPasskeyRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -676,7 +676,7 @@ func (x *NewPasskeyRequest) String() string {
 func (*NewPasskeyRequest) ProtoMessage() {}
 
 func (x *NewPasskeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -689,7 +689,7 @@ func (x *NewPasskeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewPasskeyRequest.ProtoReflect.Descriptor instead.
 func (*NewPasskeyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NewPasskeyRequest) GetName() string {
@@ -709,7 +709,7 @@ type NewPasskeyResponse struct {
 
 func (x *NewPasskeyResponse) Reset() {
 	*x = NewPasskeyResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -721,7 +721,7 @@ func (x *NewPasskeyResponse) String() string {
 func (*NewPasskeyResponse) ProtoMessage() {}
 
 func (x *NewPasskeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -734,7 +734,7 @@ func (x *NewPasskeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewPasskeyResponse.ProtoReflect.Descriptor instead.
 func (*NewPasskeyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *NewPasskeyResponse) GetChallenge() string {
@@ -762,7 +762,7 @@ type SetPasswordRequest struct {
 
 func (x *SetPasswordRequest) Reset() {
 	*x = SetPasswordRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +774,7 @@ func (x *SetPasswordRequest) String() string {
 func (*SetPasswordRequest) ProtoMessage() {}
 
 func (x *SetPasswordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +787,7 @@ func (x *SetPasswordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPasswordRequest.ProtoReflect.Descriptor instead.
 func (*SetPasswordRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetPasswordRequest) GetPassword() string {
@@ -819,7 +819,7 @@ type SetPasswordResponse struct {
 
 func (x *SetPasswordResponse) Reset() {
 	*x = SetPasswordResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -831,7 +831,7 @@ func (x *SetPasswordResponse) String() string {
 func (*SetPasswordResponse) ProtoMessage() {}
 
 func (x *SetPasswordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -844,7 +844,7 @@ func (x *SetPasswordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPasswordResponse.ProtoReflect.Descriptor instead.
 func (*SetPasswordResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{13}
 }
 
 type RemoveCredentialRequest struct {
@@ -857,7 +857,7 @@ type RemoveCredentialRequest struct {
 
 func (x *RemoveCredentialRequest) Reset() {
 	*x = RemoveCredentialRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +869,7 @@ func (x *RemoveCredentialRequest) String() string {
 func (*RemoveCredentialRequest) ProtoMessage() {}
 
 func (x *RemoveCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +882,7 @@ func (x *RemoveCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RemoveCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveCredentialRequest) GetRequestId() string {
@@ -907,7 +907,7 @@ type RemoveCredentialResponse struct {
 
 func (x *RemoveCredentialResponse) Reset() {
 	*x = RemoveCredentialResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -919,7 +919,7 @@ func (x *RemoveCredentialResponse) String() string {
 func (*RemoveCredentialResponse) ProtoMessage() {}
 
 func (x *RemoveCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +932,7 @@ func (x *RemoveCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RemoveCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{15}
 }
 
 type ShowLinkRequest struct {
@@ -944,7 +944,7 @@ type ShowLinkRequest struct {
 
 func (x *ShowLinkRequest) Reset() {
 	*x = ShowLinkRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -956,7 +956,7 @@ func (x *ShowLinkRequest) String() string {
 func (*ShowLinkRequest) ProtoMessage() {}
 
 func (x *ShowLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -969,7 +969,7 @@ func (x *ShowLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowLinkRequest.ProtoReflect.Descriptor instead.
 func (*ShowLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ShowLinkRequest) GetLink() string {
@@ -992,7 +992,7 @@ type ShowLinkResponse struct {
 
 func (x *ShowLinkResponse) Reset() {
 	*x = ShowLinkResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1004,7 +1004,7 @@ func (x *ShowLinkResponse) String() string {
 func (*ShowLinkResponse) ProtoMessage() {}
 
 func (x *ShowLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1017,7 +1017,7 @@ func (x *ShowLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowLinkResponse.ProtoReflect.Descriptor instead.
 func (*ShowLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ShowLinkResponse) GetChallenge() string {
@@ -1070,7 +1070,7 @@ type RecognizeDeviceRequest struct {
 
 func (x *RecognizeDeviceRequest) Reset() {
 	*x = RecognizeDeviceRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1082,7 +1082,7 @@ func (x *RecognizeDeviceRequest) String() string {
 func (*RecognizeDeviceRequest) ProtoMessage() {}
 
 func (x *RecognizeDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1095,7 +1095,7 @@ func (x *RecognizeDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecognizeDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RecognizeDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RecognizeDeviceRequest) GetRequestId() string {
@@ -1127,7 +1127,7 @@ type RecognizeDeviceResponse struct {
 
 func (x *RecognizeDeviceResponse) Reset() {
 	*x = RecognizeDeviceResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1139,7 +1139,7 @@ func (x *RecognizeDeviceResponse) String() string {
 func (*RecognizeDeviceResponse) ProtoMessage() {}
 
 func (x *RecognizeDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1152,7 +1152,7 @@ func (x *RecognizeDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecognizeDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RecognizeDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{19}
 }
 
 type SetResetRequest struct {
@@ -1166,7 +1166,7 @@ type SetResetRequest struct {
 
 func (x *SetResetRequest) Reset() {
 	*x = SetResetRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1178,7 +1178,7 @@ func (x *SetResetRequest) String() string {
 func (*SetResetRequest) ProtoMessage() {}
 
 func (x *SetResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1191,7 +1191,7 @@ func (x *SetResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResetRequest.ProtoReflect.Descriptor instead.
 func (*SetResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetResetRequest) GetRequestId() string {
@@ -1216,7 +1216,7 @@ type SetResetResponse struct {
 
 func (x *SetResetResponse) Reset() {
 	*x = SetResetResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1228,7 +1228,7 @@ func (x *SetResetResponse) String() string {
 func (*SetResetResponse) ProtoMessage() {}
 
 func (x *SetResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1241,7 +1241,7 @@ func (x *SetResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResetResponse.ProtoReflect.Descriptor instead.
 func (*SetResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{21}
 }
 
 type StopNewNumberRequest struct {
@@ -1253,7 +1253,7 @@ type StopNewNumberRequest struct {
 
 func (x *StopNewNumberRequest) Reset() {
 	*x = StopNewNumberRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1265,7 +1265,7 @@ func (x *StopNewNumberRequest) String() string {
 func (*StopNewNumberRequest) ProtoMessage() {}
 
 func (x *StopNewNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1278,7 +1278,7 @@ func (x *StopNewNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopNewNumberRequest.ProtoReflect.Descriptor instead.
 func (*StopNewNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StopNewNumberRequest) GetRequestId() string {
@@ -1296,7 +1296,7 @@ type StopNewNumberResponse struct {
 
 func (x *StopNewNumberResponse) Reset() {
 	*x = StopNewNumberResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1308,7 +1308,7 @@ func (x *StopNewNumberResponse) String() string {
 func (*StopNewNumberResponse) ProtoMessage() {}
 
 func (x *StopNewNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1321,7 +1321,7 @@ func (x *StopNewNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopNewNumberResponse.ProtoReflect.Descriptor instead.
 func (*StopNewNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{23}
 }
 
 type StopReclaimRequest struct {
@@ -1334,7 +1334,7 @@ type StopReclaimRequest struct {
 
 func (x *StopReclaimRequest) Reset() {
 	*x = StopReclaimRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1346,7 +1346,7 @@ func (x *StopReclaimRequest) String() string {
 func (*StopReclaimRequest) ProtoMessage() {}
 
 func (x *StopReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1359,7 +1359,7 @@ func (x *StopReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopReclaimRequest.ProtoReflect.Descriptor instead.
 func (*StopReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StopReclaimRequest) GetProof() *Proof {
@@ -1384,7 +1384,7 @@ type StopReclaimResponse struct {
 
 func (x *StopReclaimResponse) Reset() {
 	*x = StopReclaimResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1396,7 @@ func (x *StopReclaimResponse) String() string {
 func (*StopReclaimResponse) ProtoMessage() {}
 
 func (x *StopReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1409,7 @@ func (x *StopReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopReclaimResponse.ProtoReflect.Descriptor instead.
 func (*StopReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{25}
 }
 
 type FindUserByAddressRequest struct {
@@ -1421,7 +1421,7 @@ type FindUserByAddressRequest struct {
 
 func (x *FindUserByAddressRequest) Reset() {
 	*x = FindUserByAddressRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1433,7 @@ func (x *FindUserByAddressRequest) String() string {
 func (*FindUserByAddressRequest) ProtoMessage() {}
 
 func (x *FindUserByAddressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1446,7 @@ func (x *FindUserByAddressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindUserByAddressRequest.ProtoReflect.Descriptor instead.
 func (*FindUserByAddressRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FindUserByAddressRequest) GetAddress() string {
@@ -1465,7 +1465,7 @@ type FindUserByAddressResponse struct {
 
 func (x *FindUserByAddressResponse) Reset() {
 	*x = FindUserByAddressResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[27]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1477,7 +1477,7 @@ func (x *FindUserByAddressResponse) String() string {
 func (*FindUserByAddressResponse) ProtoMessage() {}
 
 func (x *FindUserByAddressResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[27]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1490,7 +1490,7 @@ func (x *FindUserByAddressResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindUserByAddressResponse.ProtoReflect.Descriptor instead.
 func (*FindUserByAddressResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FindUserByAddressResponse) GetUserId() string {
@@ -1510,7 +1510,7 @@ type SecurityLogRequest struct {
 
 func (x *SecurityLogRequest) Reset() {
 	*x = SecurityLogRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[28]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1522,7 +1522,7 @@ func (x *SecurityLogRequest) String() string {
 func (*SecurityLogRequest) ProtoMessage() {}
 
 func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[28]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1535,7 +1535,7 @@ func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogRequest.ProtoReflect.Descriptor instead.
 func (*SecurityLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SecurityLogRequest) GetCursor() string {
@@ -1562,7 +1562,7 @@ type SecurityLogResponse struct {
 
 func (x *SecurityLogResponse) Reset() {
 	*x = SecurityLogResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[29]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1574,7 +1574,7 @@ func (x *SecurityLogResponse) String() string {
 func (*SecurityLogResponse) ProtoMessage() {}
 
 func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[29]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1587,7 +1587,7 @@ func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogResponse.ProtoReflect.Descriptor instead.
 func (*SecurityLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SecurityLogResponse) GetEntries() []*SecurityEntry {
@@ -1615,7 +1615,7 @@ type CredentialsChanged struct {
 
 func (x *CredentialsChanged) Reset() {
 	*x = CredentialsChanged{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[30]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1627,7 +1627,7 @@ func (x *CredentialsChanged) String() string {
 func (*CredentialsChanged) ProtoMessage() {}
 
 func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[30]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1640,7 +1640,7 @@ func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialsChanged.ProtoReflect.Descriptor instead.
 func (*CredentialsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CredentialsChanged) GetWhat() SecurityEntry_What {
@@ -1663,7 +1663,7 @@ type SignedIn struct {
 
 func (x *SignedIn) Reset() {
 	*x = SignedIn{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[31]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1675,7 @@ func (x *SignedIn) String() string {
 func (*SignedIn) ProtoMessage() {}
 
 func (x *SignedIn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[31]
+	mi := &file_actors_feature_identity_signin_credentials_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1688,7 @@ func (x *SignedIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedIn.ProtoReflect.Descriptor instead.
 func (*SignedIn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_identity_signin_credentials_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SignedIn) GetDeviceId() string {
@@ -1719,11 +1719,11 @@ func (x *SignedIn) GetApp() string {
 	return ""
 }
 
-var File_actors_feature_signin_credentials_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_signin_credentials_proto protoreflect.FileDescriptor
 
-const file_actors_feature_signin_credentials_proto_rawDesc = "" +
+const file_actors_feature_identity_signin_credentials_proto_rawDesc = "" +
 	"\n" +
-	"'actors/feature/signin/credentials.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\x18\n" +
+	"0actors/feature/identity/signin/credentials.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a+actors/feature/identity/signin/signin.proto\"\x18\n" +
 	"\x16ListCredentialsRequest\"\xd9\x03\n" +
 	"\x17ListCredentialsResponse\x129\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x17.kith.v1.CredentialItemR\vcredentials\x12\x1c\n" +
@@ -1853,19 +1853,19 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\x03Log\x12\x1b.kith.v1.SecurityLogRequest\x1a\x1c.kith.v1.SecurityLogResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x06\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_signin_credentials_proto_rawDescOnce sync.Once
-	file_actors_feature_signin_credentials_proto_rawDescData []byte
+	file_actors_feature_identity_signin_credentials_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_signin_credentials_proto_rawDescData []byte
 )
 
-func file_actors_feature_signin_credentials_proto_rawDescGZIP() []byte {
-	file_actors_feature_signin_credentials_proto_rawDescOnce.Do(func() {
-		file_actors_feature_signin_credentials_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_signin_credentials_proto_rawDesc), len(file_actors_feature_signin_credentials_proto_rawDesc)))
+func file_actors_feature_identity_signin_credentials_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_signin_credentials_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_signin_credentials_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_signin_credentials_proto_rawDesc), len(file_actors_feature_identity_signin_credentials_proto_rawDesc)))
 	})
-	return file_actors_feature_signin_credentials_proto_rawDescData
+	return file_actors_feature_identity_signin_credentials_proto_rawDescData
 }
 
-var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
-var file_actors_feature_signin_credentials_proto_goTypes = []any{
+var file_actors_feature_identity_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_actors_feature_identity_signin_credentials_proto_goTypes = []any{
 	(*ListCredentialsRequest)(nil),    // 0: kith.v1.ListCredentialsRequest
 	(*ListCredentialsResponse)(nil),   // 1: kith.v1.ListCredentialsResponse
 	(*FormerCredentialItem)(nil),      // 2: kith.v1.FormerCredentialItem
@@ -1904,7 +1904,7 @@ var file_actors_feature_signin_credentials_proto_goTypes = []any{
 	(*Installation)(nil),              // 35: kith.v1.Installation
 	(SecurityEntry_What)(0),           // 36: kith.v1.SecurityEntry.What
 }
-var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
+var file_actors_feature_identity_signin_credentials_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListCredentialsResponse.credentials:type_name -> kith.v1.CredentialItem
 	5,  // 1: kith.v1.ListCredentialsResponse.unusual:type_name -> kith.v1.UnusualSignIn
 	4,  // 2: kith.v1.ListCredentialsResponse.new_number:type_name -> kith.v1.CredentialItem
@@ -1954,29 +1954,29 @@ var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
 	0,  // [0:16] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_signin_credentials_proto_init() }
-func file_actors_feature_signin_credentials_proto_init() {
-	if File_actors_feature_signin_credentials_proto != nil {
+func init() { file_actors_feature_identity_signin_credentials_proto_init() }
+func file_actors_feature_identity_signin_credentials_proto_init() {
+	if File_actors_feature_identity_signin_credentials_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
 	file_actors_user_security_proto_init()
-	file_actors_feature_signin_signin_proto_init()
+	file_actors_feature_identity_signin_signin_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_credentials_proto_rawDesc), len(file_actors_feature_signin_credentials_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_signin_credentials_proto_rawDesc), len(file_actors_feature_identity_signin_credentials_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_signin_credentials_proto_goTypes,
-		DependencyIndexes: file_actors_feature_signin_credentials_proto_depIdxs,
-		MessageInfos:      file_actors_feature_signin_credentials_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_signin_credentials_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_signin_credentials_proto_depIdxs,
+		MessageInfos:      file_actors_feature_identity_signin_credentials_proto_msgTypes,
 	}.Build()
-	File_actors_feature_signin_credentials_proto = out.File
-	file_actors_feature_signin_credentials_proto_goTypes = nil
-	file_actors_feature_signin_credentials_proto_depIdxs = nil
+	File_actors_feature_identity_signin_credentials_proto = out.File
+	file_actors_feature_identity_signin_credentials_proto_goTypes = nil
+	file_actors_feature_identity_signin_credentials_proto_depIdxs = nil
 }

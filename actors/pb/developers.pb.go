@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/apps/developers.proto
+// source: actors/feature/platform/apps/developers.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type SetDeveloperRequest struct {
 
 func (x *SetDeveloperRequest) Reset() {
 	*x = SetDeveloperRequest{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *SetDeveloperRequest) String() string {
 func (*SetDeveloperRequest) ProtoMessage() {}
 
 func (x *SetDeveloperRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *SetDeveloperRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDeveloperRequest.ProtoReflect.Descriptor instead.
 func (*SetDeveloperRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SetDeveloperRequest) GetRequestId() string {
@@ -81,7 +81,7 @@ type SetDeveloperResponse struct {
 
 func (x *SetDeveloperResponse) Reset() {
 	*x = SetDeveloperResponse{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -93,7 +93,7 @@ func (x *SetDeveloperResponse) String() string {
 func (*SetDeveloperResponse) ProtoMessage() {}
 
 func (x *SetDeveloperResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -106,7 +106,7 @@ func (x *SetDeveloperResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDeveloperResponse.ProtoReflect.Descriptor instead.
 func (*SetDeveloperResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{1}
 }
 
 type LoadDeveloperRequest struct {
@@ -118,7 +118,7 @@ type LoadDeveloperRequest struct {
 
 func (x *LoadDeveloperRequest) Reset() {
 	*x = LoadDeveloperRequest{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -130,7 +130,7 @@ func (x *LoadDeveloperRequest) String() string {
 func (*LoadDeveloperRequest) ProtoMessage() {}
 
 func (x *LoadDeveloperRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -143,7 +143,7 @@ func (x *LoadDeveloperRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadDeveloperRequest.ProtoReflect.Descriptor instead.
 func (*LoadDeveloperRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *LoadDeveloperRequest) GetUser() uint64 {
@@ -164,7 +164,7 @@ type LoadDeveloperResponse struct {
 
 func (x *LoadDeveloperResponse) Reset() {
 	*x = LoadDeveloperResponse{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -176,7 +176,7 @@ func (x *LoadDeveloperResponse) String() string {
 func (*LoadDeveloperResponse) ProtoMessage() {}
 
 func (x *LoadDeveloperResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -189,7 +189,7 @@ func (x *LoadDeveloperResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadDeveloperResponse.ProtoReflect.Descriptor instead.
 func (*LoadDeveloperResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *LoadDeveloperResponse) GetDeveloper() *Developer {
@@ -222,7 +222,7 @@ type AddDeveloperAppRequest struct {
 
 func (x *AddDeveloperAppRequest) Reset() {
 	*x = AddDeveloperAppRequest{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -234,7 +234,7 @@ func (x *AddDeveloperAppRequest) String() string {
 func (*AddDeveloperAppRequest) ProtoMessage() {}
 
 func (x *AddDeveloperAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -247,7 +247,7 @@ func (x *AddDeveloperAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddDeveloperAppRequest.ProtoReflect.Descriptor instead.
 func (*AddDeveloperAppRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AddDeveloperAppRequest) GetApp() *DeveloperApp {
@@ -265,7 +265,7 @@ type AddDeveloperAppResponse struct {
 
 func (x *AddDeveloperAppResponse) Reset() {
 	*x = AddDeveloperAppResponse{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -277,7 +277,7 @@ func (x *AddDeveloperAppResponse) String() string {
 func (*AddDeveloperAppResponse) ProtoMessage() {}
 
 func (x *AddDeveloperAppResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -290,7 +290,7 @@ func (x *AddDeveloperAppResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddDeveloperAppResponse.ProtoReflect.Descriptor instead.
 func (*AddDeveloperAppResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{5}
 }
 
 type RemoveDeveloperAppRequest struct {
@@ -303,7 +303,7 @@ type RemoveDeveloperAppRequest struct {
 
 func (x *RemoveDeveloperAppRequest) Reset() {
 	*x = RemoveDeveloperAppRequest{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -315,7 +315,7 @@ func (x *RemoveDeveloperAppRequest) String() string {
 func (*RemoveDeveloperAppRequest) ProtoMessage() {}
 
 func (x *RemoveDeveloperAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -328,7 +328,7 @@ func (x *RemoveDeveloperAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveDeveloperAppRequest.ProtoReflect.Descriptor instead.
 func (*RemoveDeveloperAppRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RemoveDeveloperAppRequest) GetUser() uint64 {
@@ -353,7 +353,7 @@ type RemoveDeveloperAppResponse struct {
 
 func (x *RemoveDeveloperAppResponse) Reset() {
 	*x = RemoveDeveloperAppResponse{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -365,7 +365,7 @@ func (x *RemoveDeveloperAppResponse) String() string {
 func (*RemoveDeveloperAppResponse) ProtoMessage() {}
 
 func (x *RemoveDeveloperAppResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -378,7 +378,7 @@ func (x *RemoveDeveloperAppResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveDeveloperAppResponse.ProtoReflect.Descriptor instead.
 func (*RemoveDeveloperAppResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{7}
 }
 
 type StoreAppBillingRequest struct {
@@ -393,7 +393,7 @@ type StoreAppBillingRequest struct {
 
 func (x *StoreAppBillingRequest) Reset() {
 	*x = StoreAppBillingRequest{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -405,7 +405,7 @@ func (x *StoreAppBillingRequest) String() string {
 func (*StoreAppBillingRequest) ProtoMessage() {}
 
 func (x *StoreAppBillingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -418,7 +418,7 @@ func (x *StoreAppBillingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreAppBillingRequest.ProtoReflect.Descriptor instead.
 func (*StoreAppBillingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StoreAppBillingRequest) GetUser() uint64 {
@@ -458,7 +458,7 @@ type StoreAppBillingResponse struct {
 
 func (x *StoreAppBillingResponse) Reset() {
 	*x = StoreAppBillingResponse{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -470,7 +470,7 @@ func (x *StoreAppBillingResponse) String() string {
 func (*StoreAppBillingResponse) ProtoMessage() {}
 
 func (x *StoreAppBillingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -483,7 +483,7 @@ func (x *StoreAppBillingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreAppBillingResponse.ProtoReflect.Descriptor instead.
 func (*StoreAppBillingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StoreAppBillingResponse) GetStored() bool {
@@ -501,7 +501,7 @@ type PollAppsRequest struct {
 
 func (x *PollAppsRequest) Reset() {
 	*x = PollAppsRequest{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -513,7 +513,7 @@ func (x *PollAppsRequest) String() string {
 func (*PollAppsRequest) ProtoMessage() {}
 
 func (x *PollAppsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -526,7 +526,7 @@ func (x *PollAppsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollAppsRequest.ProtoReflect.Descriptor instead.
 func (*PollAppsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{10}
 }
 
 type PollAppsResponse struct {
@@ -537,7 +537,7 @@ type PollAppsResponse struct {
 
 func (x *PollAppsResponse) Reset() {
 	*x = PollAppsResponse{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -549,7 +549,7 @@ func (x *PollAppsResponse) String() string {
 func (*PollAppsResponse) ProtoMessage() {}
 
 func (x *PollAppsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -562,7 +562,7 @@ func (x *PollAppsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollAppsResponse.ProtoReflect.Descriptor instead.
 func (*PollAppsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{11}
 }
 
 type QueueAppDeletionRequest struct {
@@ -574,7 +574,7 @@ type QueueAppDeletionRequest struct {
 
 func (x *QueueAppDeletionRequest) Reset() {
 	*x = QueueAppDeletionRequest{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +586,7 @@ func (x *QueueAppDeletionRequest) String() string {
 func (*QueueAppDeletionRequest) ProtoMessage() {}
 
 func (x *QueueAppDeletionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +599,7 @@ func (x *QueueAppDeletionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueAppDeletionRequest.ProtoReflect.Descriptor instead.
 func (*QueueAppDeletionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *QueueAppDeletionRequest) GetNumber() uint64 {
@@ -617,7 +617,7 @@ type QueueAppDeletionResponse struct {
 
 func (x *QueueAppDeletionResponse) Reset() {
 	*x = QueueAppDeletionResponse{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -629,7 +629,7 @@ func (x *QueueAppDeletionResponse) String() string {
 func (*QueueAppDeletionResponse) ProtoMessage() {}
 
 func (x *QueueAppDeletionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -642,7 +642,7 @@ func (x *QueueAppDeletionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueAppDeletionResponse.ProtoReflect.Descriptor instead.
 func (*QueueAppDeletionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{13}
 }
 
 // AppsRefreshDue makes the server fetch the subscriptions of a developer's apps, and apply their plans.
@@ -655,7 +655,7 @@ type AppsRefreshDue struct {
 
 func (x *AppsRefreshDue) Reset() {
 	*x = AppsRefreshDue{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -667,7 +667,7 @@ func (x *AppsRefreshDue) String() string {
 func (*AppsRefreshDue) ProtoMessage() {}
 
 func (x *AppsRefreshDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -680,7 +680,7 @@ func (x *AppsRefreshDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppsRefreshDue.ProtoReflect.Descriptor instead.
 func (*AppsRefreshDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{14}
 }
 
 // AppDeletionDue makes the server delete an app's tenant. Clients never receive it.
@@ -692,7 +692,7 @@ type AppDeletionDue struct {
 
 func (x *AppDeletionDue) Reset() {
 	*x = AppDeletionDue{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -704,7 +704,7 @@ func (x *AppDeletionDue) String() string {
 func (*AppDeletionDue) ProtoMessage() {}
 
 func (x *AppDeletionDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -717,7 +717,7 @@ func (x *AppDeletionDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppDeletionDue.ProtoReflect.Descriptor instead.
 func (*AppDeletionDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{15}
 }
 
 // Developer holds a developer's contact details. They are not verified.
@@ -733,7 +733,7 @@ type Developer struct {
 
 func (x *Developer) Reset() {
 	*x = Developer{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -745,7 +745,7 @@ func (x *Developer) String() string {
 func (*Developer) ProtoMessage() {}
 
 func (x *Developer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -758,7 +758,7 @@ func (x *Developer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Developer.ProtoReflect.Descriptor instead.
 func (*Developer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Developer) GetName() string {
@@ -804,7 +804,7 @@ type DeveloperApp struct {
 
 func (x *DeveloperApp) Reset() {
 	*x = DeveloperApp{}
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -816,7 +816,7 @@ func (x *DeveloperApp) String() string {
 func (*DeveloperApp) ProtoMessage() {}
 
 func (x *DeveloperApp) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_apps_developers_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_apps_developers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -829,7 +829,7 @@ func (x *DeveloperApp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeveloperApp.ProtoReflect.Descriptor instead.
 func (*DeveloperApp) Descriptor() ([]byte, []int) {
-	return file_actors_feature_apps_developers_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_platform_apps_developers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeveloperApp) GetNumber() uint32 {
@@ -874,11 +874,11 @@ func (x *DeveloperApp) GetVersion() uint64 {
 	return 0
 }
 
-var File_actors_feature_apps_developers_proto protoreflect.FileDescriptor
+var File_actors_feature_platform_apps_developers_proto protoreflect.FileDescriptor
 
-const file_actors_feature_apps_developers_proto_rawDesc = "" +
+const file_actors_feature_platform_apps_developers_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/apps/developers.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a$actors/feature/premium/premium.proto\"l\n" +
+	"-actors/feature/platform/apps/developers.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a,actors/feature/billing/premium/premium.proto\"l\n" +
 	"\x13SetDeveloperRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x126\n" +
@@ -948,19 +948,19 @@ const file_actors_feature_apps_developers_proto_rawDesc = "" +
 	"тариф\"\x06套餐Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_apps_developers_proto_rawDescOnce sync.Once
-	file_actors_feature_apps_developers_proto_rawDescData []byte
+	file_actors_feature_platform_apps_developers_proto_rawDescOnce sync.Once
+	file_actors_feature_platform_apps_developers_proto_rawDescData []byte
 )
 
-func file_actors_feature_apps_developers_proto_rawDescGZIP() []byte {
-	file_actors_feature_apps_developers_proto_rawDescOnce.Do(func() {
-		file_actors_feature_apps_developers_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_apps_developers_proto_rawDesc), len(file_actors_feature_apps_developers_proto_rawDesc)))
+func file_actors_feature_platform_apps_developers_proto_rawDescGZIP() []byte {
+	file_actors_feature_platform_apps_developers_proto_rawDescOnce.Do(func() {
+		file_actors_feature_platform_apps_developers_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_platform_apps_developers_proto_rawDesc), len(file_actors_feature_platform_apps_developers_proto_rawDesc)))
 	})
-	return file_actors_feature_apps_developers_proto_rawDescData
+	return file_actors_feature_platform_apps_developers_proto_rawDescData
 }
 
-var file_actors_feature_apps_developers_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
-var file_actors_feature_apps_developers_proto_goTypes = []any{
+var file_actors_feature_platform_apps_developers_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_actors_feature_platform_apps_developers_proto_goTypes = []any{
 	(*SetDeveloperRequest)(nil),        // 0: kith.v1.SetDeveloperRequest
 	(*SetDeveloperResponse)(nil),       // 1: kith.v1.SetDeveloperResponse
 	(*LoadDeveloperRequest)(nil),       // 2: kith.v1.LoadDeveloperRequest
@@ -981,7 +981,7 @@ var file_actors_feature_apps_developers_proto_goTypes = []any{
 	(*DeveloperApp)(nil),               // 17: kith.v1.DeveloperApp
 	(*PremiumBilling)(nil),             // 18: kith.v1.PremiumBilling
 }
-var file_actors_feature_apps_developers_proto_depIdxs = []int32{
+var file_actors_feature_platform_apps_developers_proto_depIdxs = []int32{
 	16, // 0: kith.v1.SetDeveloperRequest.developer:type_name -> kith.v1.Developer
 	16, // 1: kith.v1.LoadDeveloperResponse.developer:type_name -> kith.v1.Developer
 	17, // 2: kith.v1.LoadDeveloperResponse.apps:type_name -> kith.v1.DeveloperApp
@@ -1009,28 +1009,28 @@ var file_actors_feature_apps_developers_proto_depIdxs = []int32{
 	0,  // [0:6] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_apps_developers_proto_init() }
-func file_actors_feature_apps_developers_proto_init() {
-	if File_actors_feature_apps_developers_proto != nil {
+func init() { file_actors_feature_platform_apps_developers_proto_init() }
+func file_actors_feature_platform_apps_developers_proto_init() {
+	if File_actors_feature_platform_apps_developers_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
-	file_actors_feature_premium_premium_proto_init()
+	file_actors_feature_billing_premium_premium_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_apps_developers_proto_rawDesc), len(file_actors_feature_apps_developers_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_platform_apps_developers_proto_rawDesc), len(file_actors_feature_platform_apps_developers_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_apps_developers_proto_goTypes,
-		DependencyIndexes: file_actors_feature_apps_developers_proto_depIdxs,
-		MessageInfos:      file_actors_feature_apps_developers_proto_msgTypes,
+		GoTypes:           file_actors_feature_platform_apps_developers_proto_goTypes,
+		DependencyIndexes: file_actors_feature_platform_apps_developers_proto_depIdxs,
+		MessageInfos:      file_actors_feature_platform_apps_developers_proto_msgTypes,
 	}.Build()
-	File_actors_feature_apps_developers_proto = out.File
-	file_actors_feature_apps_developers_proto_goTypes = nil
-	file_actors_feature_apps_developers_proto_depIdxs = nil
+	File_actors_feature_platform_apps_developers_proto = out.File
+	file_actors_feature_platform_apps_developers_proto_goTypes = nil
+	file_actors_feature_platform_apps_developers_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/devices/devices.proto
+// source: actors/feature/identity/devices/devices.proto
 
 package pb
 
@@ -73,11 +73,11 @@ func (x Requirement) String() string {
 }
 
 func (Requirement) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_devices_devices_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_identity_devices_devices_proto_enumTypes[0].Descriptor()
 }
 
 func (Requirement) Type() protoreflect.EnumType {
-	return &file_actors_feature_devices_devices_proto_enumTypes[0]
+	return &file_actors_feature_identity_devices_devices_proto_enumTypes[0]
 }
 
 func (x Requirement) Number() protoreflect.EnumNumber {
@@ -86,7 +86,7 @@ func (x Requirement) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Requirement.Descriptor instead.
 func (Requirement) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{0}
 }
 
 type RequirementsRequest struct {
@@ -97,7 +97,7 @@ type RequirementsRequest struct {
 
 func (x *RequirementsRequest) Reset() {
 	*x = RequirementsRequest{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -109,7 +109,7 @@ func (x *RequirementsRequest) String() string {
 func (*RequirementsRequest) ProtoMessage() {}
 
 func (x *RequirementsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -122,7 +122,7 @@ func (x *RequirementsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequirementsRequest.ProtoReflect.Descriptor instead.
 func (*RequirementsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{0}
 }
 
 type RequirementsResponse struct {
@@ -137,7 +137,7 @@ type RequirementsResponse struct {
 
 func (x *RequirementsResponse) Reset() {
 	*x = RequirementsResponse{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -149,7 +149,7 @@ func (x *RequirementsResponse) String() string {
 func (*RequirementsResponse) ProtoMessage() {}
 
 func (x *RequirementsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -162,7 +162,7 @@ func (x *RequirementsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequirementsResponse.ProtoReflect.Descriptor instead.
 func (*RequirementsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *RequirementsResponse) GetRequirements() []Requirement {
@@ -214,7 +214,7 @@ type ConnectDeviceRequest struct {
 
 func (x *ConnectDeviceRequest) Reset() {
 	*x = ConnectDeviceRequest{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -226,7 +226,7 @@ func (x *ConnectDeviceRequest) String() string {
 func (*ConnectDeviceRequest) ProtoMessage() {}
 
 func (x *ConnectDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -239,7 +239,7 @@ func (x *ConnectDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectDeviceRequest.ProtoReflect.Descriptor instead.
 func (*ConnectDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ConnectDeviceRequest) GetModel() string {
@@ -324,7 +324,7 @@ type ConnectDeviceResponse struct {
 
 func (x *ConnectDeviceResponse) Reset() {
 	*x = ConnectDeviceResponse{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -336,7 +336,7 @@ func (x *ConnectDeviceResponse) String() string {
 func (*ConnectDeviceResponse) ProtoMessage() {}
 
 func (x *ConnectDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -349,7 +349,7 @@ func (x *ConnectDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectDeviceResponse.ProtoReflect.Descriptor instead.
 func (*ConnectDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ConnectDeviceResponse) GetUserCreated() bool {
@@ -388,7 +388,7 @@ type ListDevicesRequest struct {
 
 func (x *ListDevicesRequest) Reset() {
 	*x = ListDevicesRequest{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -400,7 +400,7 @@ func (x *ListDevicesRequest) String() string {
 func (*ListDevicesRequest) ProtoMessage() {}
 
 func (x *ListDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -413,7 +413,7 @@ func (x *ListDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDevicesRequest.ProtoReflect.Descriptor instead.
 func (*ListDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{4}
 }
 
 type ListDevicesResponse struct {
@@ -425,7 +425,7 @@ type ListDevicesResponse struct {
 
 func (x *ListDevicesResponse) Reset() {
 	*x = ListDevicesResponse{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -437,7 +437,7 @@ func (x *ListDevicesResponse) String() string {
 func (*ListDevicesResponse) ProtoMessage() {}
 
 func (x *ListDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -450,7 +450,7 @@ func (x *ListDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDevicesResponse.ProtoReflect.Descriptor instead.
 func (*ListDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListDevicesResponse) GetDevices() []*DeviceItem {
@@ -478,7 +478,7 @@ type DeviceItem struct {
 
 func (x *DeviceItem) Reset() {
 	*x = DeviceItem{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -490,7 +490,7 @@ func (x *DeviceItem) String() string {
 func (*DeviceItem) ProtoMessage() {}
 
 func (x *DeviceItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -503,7 +503,7 @@ func (x *DeviceItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceItem.ProtoReflect.Descriptor instead.
 func (*DeviceItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DeviceItem) GetDeviceId() string {
@@ -590,7 +590,7 @@ type SignOutDeviceRequest struct {
 
 func (x *SignOutDeviceRequest) Reset() {
 	*x = SignOutDeviceRequest{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -602,7 +602,7 @@ func (x *SignOutDeviceRequest) String() string {
 func (*SignOutDeviceRequest) ProtoMessage() {}
 
 func (x *SignOutDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -615,7 +615,7 @@ func (x *SignOutDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOutDeviceRequest.ProtoReflect.Descriptor instead.
 func (*SignOutDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SignOutDeviceRequest) GetRequestId() string {
@@ -676,7 +676,7 @@ type SignOutDeviceResponse struct {
 
 func (x *SignOutDeviceResponse) Reset() {
 	*x = SignOutDeviceResponse{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +688,7 @@ func (x *SignOutDeviceResponse) String() string {
 func (*SignOutDeviceResponse) ProtoMessage() {}
 
 func (x *SignOutDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +701,7 @@ func (x *SignOutDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOutDeviceResponse.ProtoReflect.Descriptor instead.
 func (*SignOutDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SignOutDeviceResponse) GetDeviceIds() []string {
@@ -720,7 +720,7 @@ type UserCreated struct {
 
 func (x *UserCreated) Reset() {
 	*x = UserCreated{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +732,7 @@ func (x *UserCreated) String() string {
 func (*UserCreated) ProtoMessage() {}
 
 func (x *UserCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +745,7 @@ func (x *UserCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserCreated.ProtoReflect.Descriptor instead.
 func (*UserCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{9}
 }
 
 // DeviceAdded is sent when a device is added to the user's list.
@@ -761,7 +761,7 @@ type DeviceAdded struct {
 
 func (x *DeviceAdded) Reset() {
 	*x = DeviceAdded{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -773,7 +773,7 @@ func (x *DeviceAdded) String() string {
 func (*DeviceAdded) ProtoMessage() {}
 
 func (x *DeviceAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -786,7 +786,7 @@ func (x *DeviceAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAdded.ProtoReflect.Descriptor instead.
 func (*DeviceAdded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeviceAdded) GetDeviceId() string {
@@ -828,7 +828,7 @@ type DeviceForgotten struct {
 
 func (x *DeviceForgotten) Reset() {
 	*x = DeviceForgotten{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +840,7 @@ func (x *DeviceForgotten) String() string {
 func (*DeviceForgotten) ProtoMessage() {}
 
 func (x *DeviceForgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +853,7 @@ func (x *DeviceForgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceForgotten.ProtoReflect.Descriptor instead.
 func (*DeviceForgotten) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DeviceForgotten) GetDeviceId() string {
@@ -877,7 +877,7 @@ type DeviceSignedOut struct {
 
 func (x *DeviceSignedOut) Reset() {
 	*x = DeviceSignedOut{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +889,7 @@ func (x *DeviceSignedOut) String() string {
 func (*DeviceSignedOut) ProtoMessage() {}
 
 func (x *DeviceSignedOut) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +902,7 @@ func (x *DeviceSignedOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSignedOut.ProtoReflect.Descriptor instead.
 func (*DeviceSignedOut) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeviceSignedOut) GetDeviceId() string {
@@ -950,7 +950,7 @@ type UserRestricted struct {
 
 func (x *UserRestricted) Reset() {
 	*x = UserRestricted{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +962,7 @@ func (x *UserRestricted) String() string {
 func (*UserRestricted) ProtoMessage() {}
 
 func (x *UserRestricted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +975,7 @@ func (x *UserRestricted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserRestricted.ProtoReflect.Descriptor instead.
 func (*UserRestricted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{13}
 }
 
 // A Device is an app installation on which the user is signed in.
@@ -1003,7 +1003,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1015,7 +1015,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1028,7 +1028,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Device) GetModel() string {
@@ -1129,7 +1129,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1141,7 +1141,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1154,7 +1154,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Login) GetId() uint64 {
@@ -1205,7 +1205,7 @@ type SignedOut struct {
 
 func (x *SignedOut) Reset() {
 	*x = SignedOut{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1217,7 +1217,7 @@ func (x *SignedOut) String() string {
 func (*SignedOut) ProtoMessage() {}
 
 func (x *SignedOut) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1230,7 +1230,7 @@ func (x *SignedOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedOut.ProtoReflect.Descriptor instead.
 func (*SignedOut) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SignedOut) GetDevices() []*SignedOut_Device {
@@ -1257,7 +1257,7 @@ type SignedOut_Device struct {
 
 func (x *SignedOut_Device) Reset() {
 	*x = SignedOut_Device{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1269,7 @@ func (x *SignedOut_Device) String() string {
 func (*SignedOut_Device) ProtoMessage() {}
 
 func (x *SignedOut_Device) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_devices_devices_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1282,7 @@ func (x *SignedOut_Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedOut_Device.ProtoReflect.Descriptor instead.
 func (*SignedOut_Device) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{16, 0}
+	return file_actors_feature_identity_devices_devices_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *SignedOut_Device) GetDeviceId() string {
@@ -1299,11 +1299,11 @@ func (x *SignedOut_Device) GetThrough() int64 {
 	return 0
 }
 
-var File_actors_feature_devices_devices_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_devices_devices_proto protoreflect.FileDescriptor
 
-const file_actors_feature_devices_devices_proto_rawDesc = "" +
+const file_actors_feature_identity_devices_devices_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/devices/devices.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x15\n" +
+	"-actors/feature/identity/devices/devices.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x15\n" +
 	"\x13RequirementsRequest\"\xb4\x01\n" +
 	"\x14RequirementsResponse\x128\n" +
 	"\frequirements\x18\x01 \x03(\x0e2\x14.kith.v1.RequirementR\frequirements\x12&\n" +
@@ -1417,20 +1417,20 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\fRequirements\x12\x1c.kith.v1.RequirementsRequest\x1a\x1d.kith.v1.RequirementsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_devices_devices_proto_rawDescOnce sync.Once
-	file_actors_feature_devices_devices_proto_rawDescData []byte
+	file_actors_feature_identity_devices_devices_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_devices_devices_proto_rawDescData []byte
 )
 
-func file_actors_feature_devices_devices_proto_rawDescGZIP() []byte {
-	file_actors_feature_devices_devices_proto_rawDescOnce.Do(func() {
-		file_actors_feature_devices_devices_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_devices_devices_proto_rawDesc), len(file_actors_feature_devices_devices_proto_rawDesc)))
+func file_actors_feature_identity_devices_devices_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_devices_devices_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_devices_devices_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_devices_devices_proto_rawDesc), len(file_actors_feature_identity_devices_devices_proto_rawDesc)))
 	})
-	return file_actors_feature_devices_devices_proto_rawDescData
+	return file_actors_feature_identity_devices_devices_proto_rawDescData
 }
 
-var file_actors_feature_devices_devices_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_devices_devices_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
-var file_actors_feature_devices_devices_proto_goTypes = []any{
+var file_actors_feature_identity_devices_devices_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_identity_devices_devices_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_actors_feature_identity_devices_devices_proto_goTypes = []any{
 	(Requirement)(0),              // 0: kith.v1.Requirement
 	(*RequirementsRequest)(nil),   // 1: kith.v1.RequirementsRequest
 	(*RequirementsResponse)(nil),  // 2: kith.v1.RequirementsResponse
@@ -1452,7 +1452,7 @@ var file_actors_feature_devices_devices_proto_goTypes = []any{
 	(*SignedOut_Device)(nil),      // 18: kith.v1.SignedOut.Device
 	(*ErrorInfo)(nil),             // 19: kith.v1.ErrorInfo
 }
-var file_actors_feature_devices_devices_proto_depIdxs = []int32{
+var file_actors_feature_identity_devices_devices_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.RequirementsResponse.requirements:type_name -> kith.v1.Requirement
 	19, // 1: kith.v1.ConnectDeviceResponse.required:type_name -> kith.v1.ErrorInfo
 	7,  // 2: kith.v1.ListDevicesResponse.devices:type_name -> kith.v1.DeviceItem
@@ -1473,14 +1473,14 @@ var file_actors_feature_devices_devices_proto_depIdxs = []int32{
 	0,  // [0:5] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_devices_devices_proto_init() }
-func file_actors_feature_devices_devices_proto_init() {
-	if File_actors_feature_devices_devices_proto != nil {
+func init() { file_actors_feature_identity_devices_devices_proto_init() }
+func file_actors_feature_identity_devices_devices_proto_init() {
+	if File_actors_feature_identity_devices_devices_proto != nil {
 		return
 	}
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_devices_devices_proto_msgTypes[7].OneofWrappers = []any{
+	file_actors_feature_identity_devices_devices_proto_msgTypes[7].OneofWrappers = []any{
 		(*SignOutDeviceRequest_DeviceId)(nil),
 		(*SignOutDeviceRequest_AllOthers)(nil),
 	}
@@ -1488,18 +1488,18 @@ func file_actors_feature_devices_devices_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_devices_devices_proto_rawDesc), len(file_actors_feature_devices_devices_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_devices_devices_proto_rawDesc), len(file_actors_feature_identity_devices_devices_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_devices_devices_proto_goTypes,
-		DependencyIndexes: file_actors_feature_devices_devices_proto_depIdxs,
-		EnumInfos:         file_actors_feature_devices_devices_proto_enumTypes,
-		MessageInfos:      file_actors_feature_devices_devices_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_devices_devices_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_devices_devices_proto_depIdxs,
+		EnumInfos:         file_actors_feature_identity_devices_devices_proto_enumTypes,
+		MessageInfos:      file_actors_feature_identity_devices_devices_proto_msgTypes,
 	}.Build()
-	File_actors_feature_devices_devices_proto = out.File
-	file_actors_feature_devices_devices_proto_goTypes = nil
-	file_actors_feature_devices_devices_proto_depIdxs = nil
+	File_actors_feature_identity_devices_devices_proto = out.File
+	file_actors_feature_identity_devices_devices_proto_goTypes = nil
+	file_actors_feature_identity_devices_devices_proto_depIdxs = nil
 }

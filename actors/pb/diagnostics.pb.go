@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/diagnostics/diagnostics.proto
+// source: actors/feature/identity/diagnostics/diagnostics.proto
 
 package pb
 
@@ -60,11 +60,11 @@ func (x DiagnosticCount_Platform) String() string {
 }
 
 func (DiagnosticCount_Platform) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_diagnostics_diagnostics_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_enumTypes[0].Descriptor()
 }
 
 func (DiagnosticCount_Platform) Type() protoreflect.EnumType {
-	return &file_actors_feature_diagnostics_diagnostics_proto_enumTypes[0]
+	return &file_actors_feature_identity_diagnostics_diagnostics_proto_enumTypes[0]
 }
 
 func (x DiagnosticCount_Platform) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x DiagnosticCount_Platform) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DiagnosticCount_Platform.Descriptor instead.
 func (DiagnosticCount_Platform) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{0, 0}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{0, 0}
 }
 
 type DiagnosticCount_Metric int32
@@ -124,11 +124,11 @@ func (x DiagnosticCount_Metric) String() string {
 }
 
 func (DiagnosticCount_Metric) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_diagnostics_diagnostics_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_enumTypes[1].Descriptor()
 }
 
 func (DiagnosticCount_Metric) Type() protoreflect.EnumType {
-	return &file_actors_feature_diagnostics_diagnostics_proto_enumTypes[1]
+	return &file_actors_feature_identity_diagnostics_diagnostics_proto_enumTypes[1]
 }
 
 func (x DiagnosticCount_Metric) Number() protoreflect.EnumNumber {
@@ -137,7 +137,7 @@ func (x DiagnosticCount_Metric) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DiagnosticCount_Metric.Descriptor instead.
 func (DiagnosticCount_Metric) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{0, 1}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{0, 1}
 }
 
 type DiagnosticCount_Screen int32
@@ -188,11 +188,11 @@ func (x DiagnosticCount_Screen) String() string {
 }
 
 func (DiagnosticCount_Screen) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_diagnostics_diagnostics_proto_enumTypes[2].Descriptor()
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_enumTypes[2].Descriptor()
 }
 
 func (DiagnosticCount_Screen) Type() protoreflect.EnumType {
-	return &file_actors_feature_diagnostics_diagnostics_proto_enumTypes[2]
+	return &file_actors_feature_identity_diagnostics_diagnostics_proto_enumTypes[2]
 }
 
 func (x DiagnosticCount_Screen) Number() protoreflect.EnumNumber {
@@ -201,7 +201,7 @@ func (x DiagnosticCount_Screen) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DiagnosticCount_Screen.Descriptor instead.
 func (DiagnosticCount_Screen) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{0, 2}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{0, 2}
 }
 
 // A DiagnosticCount is the number of times that something happened on one screen of one app version.
@@ -218,7 +218,7 @@ type DiagnosticCount struct {
 
 func (x *DiagnosticCount) Reset() {
 	*x = DiagnosticCount{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -230,7 +230,7 @@ func (x *DiagnosticCount) String() string {
 func (*DiagnosticCount) ProtoMessage() {}
 
 func (x *DiagnosticCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -243,7 +243,7 @@ func (x *DiagnosticCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnosticCount.ProtoReflect.Descriptor instead.
 func (*DiagnosticCount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *DiagnosticCount) GetPlatform() DiagnosticCount_Platform {
@@ -290,7 +290,7 @@ type ReportDiagnosticsRequest struct {
 
 func (x *ReportDiagnosticsRequest) Reset() {
 	*x = ReportDiagnosticsRequest{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -302,7 +302,7 @@ func (x *ReportDiagnosticsRequest) String() string {
 func (*ReportDiagnosticsRequest) ProtoMessage() {}
 
 func (x *ReportDiagnosticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -315,7 +315,7 @@ func (x *ReportDiagnosticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDiagnosticsRequest.ProtoReflect.Descriptor instead.
 func (*ReportDiagnosticsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ReportDiagnosticsRequest) GetCounts() []*DiagnosticCount {
@@ -333,7 +333,7 @@ type ReportDiagnosticsResponse struct {
 
 func (x *ReportDiagnosticsResponse) Reset() {
 	*x = ReportDiagnosticsResponse{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -345,7 +345,7 @@ func (x *ReportDiagnosticsResponse) String() string {
 func (*ReportDiagnosticsResponse) ProtoMessage() {}
 
 func (x *ReportDiagnosticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -358,7 +358,7 @@ func (x *ReportDiagnosticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDiagnosticsResponse.ProtoReflect.Descriptor instead.
 func (*ReportDiagnosticsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{2}
 }
 
 type CheckDiagnosticsRequest struct {
@@ -370,7 +370,7 @@ type CheckDiagnosticsRequest struct {
 
 func (x *CheckDiagnosticsRequest) Reset() {
 	*x = CheckDiagnosticsRequest{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +382,7 @@ func (x *CheckDiagnosticsRequest) String() string {
 func (*CheckDiagnosticsRequest) ProtoMessage() {}
 
 func (x *CheckDiagnosticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +395,7 @@ func (x *CheckDiagnosticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckDiagnosticsRequest.ProtoReflect.Descriptor instead.
 func (*CheckDiagnosticsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CheckDiagnosticsRequest) GetCounts() []*DiagnosticCount {
@@ -413,7 +413,7 @@ type CheckDiagnosticsResponse struct {
 
 func (x *CheckDiagnosticsResponse) Reset() {
 	*x = CheckDiagnosticsResponse{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -425,7 +425,7 @@ func (x *CheckDiagnosticsResponse) String() string {
 func (*CheckDiagnosticsResponse) ProtoMessage() {}
 
 func (x *CheckDiagnosticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +438,7 @@ func (x *CheckDiagnosticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckDiagnosticsResponse.ProtoReflect.Descriptor instead.
 func (*CheckDiagnosticsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{4}
 }
 
 type RecordDiagnosticsRequest struct {
@@ -450,7 +450,7 @@ type RecordDiagnosticsRequest struct {
 
 func (x *RecordDiagnosticsRequest) Reset() {
 	*x = RecordDiagnosticsRequest{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -462,7 +462,7 @@ func (x *RecordDiagnosticsRequest) String() string {
 func (*RecordDiagnosticsRequest) ProtoMessage() {}
 
 func (x *RecordDiagnosticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -475,7 +475,7 @@ func (x *RecordDiagnosticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDiagnosticsRequest.ProtoReflect.Descriptor instead.
 func (*RecordDiagnosticsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RecordDiagnosticsRequest) GetCounts() []*DiagnosticCount {
@@ -493,7 +493,7 @@ type RecordDiagnosticsResponse struct {
 
 func (x *RecordDiagnosticsResponse) Reset() {
 	*x = RecordDiagnosticsResponse{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -505,7 +505,7 @@ func (x *RecordDiagnosticsResponse) String() string {
 func (*RecordDiagnosticsResponse) ProtoMessage() {}
 
 func (x *RecordDiagnosticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +518,7 @@ func (x *RecordDiagnosticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDiagnosticsResponse.ProtoReflect.Descriptor instead.
 func (*RecordDiagnosticsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{6}
 }
 
 type DiagnosticTotalsRequest struct {
@@ -530,7 +530,7 @@ type DiagnosticTotalsRequest struct {
 
 func (x *DiagnosticTotalsRequest) Reset() {
 	*x = DiagnosticTotalsRequest{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -542,7 +542,7 @@ func (x *DiagnosticTotalsRequest) String() string {
 func (*DiagnosticTotalsRequest) ProtoMessage() {}
 
 func (x *DiagnosticTotalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -555,7 +555,7 @@ func (x *DiagnosticTotalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnosticTotalsRequest.ProtoReflect.Descriptor instead.
 func (*DiagnosticTotalsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DiagnosticTotalsRequest) GetDays() uint32 {
@@ -574,7 +574,7 @@ type DiagnosticTotalsResponse struct {
 
 func (x *DiagnosticTotalsResponse) Reset() {
 	*x = DiagnosticTotalsResponse{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +586,7 @@ func (x *DiagnosticTotalsResponse) String() string {
 func (*DiagnosticTotalsResponse) ProtoMessage() {}
 
 func (x *DiagnosticTotalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +599,7 @@ func (x *DiagnosticTotalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnosticTotalsResponse.ProtoReflect.Descriptor instead.
 func (*DiagnosticTotalsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DiagnosticTotalsResponse) GetCounts() []*DiagnosticCount {
@@ -619,7 +619,7 @@ type DiagnosticDay struct {
 
 func (x *DiagnosticDay) Reset() {
 	*x = DiagnosticDay{}
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -631,7 +631,7 @@ func (x *DiagnosticDay) String() string {
 func (*DiagnosticDay) ProtoMessage() {}
 
 func (x *DiagnosticDay) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_diagnostics_diagnostics_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -644,7 +644,7 @@ func (x *DiagnosticDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnosticDay.ProtoReflect.Descriptor instead.
 func (*DiagnosticDay) Descriptor() ([]byte, []int) {
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DiagnosticDay) GetCounts() []*DiagnosticCount {
@@ -654,11 +654,11 @@ func (x *DiagnosticDay) GetCounts() []*DiagnosticCount {
 	return nil
 }
 
-var File_actors_feature_diagnostics_diagnostics_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_diagnostics_diagnostics_proto protoreflect.FileDescriptor
 
-const file_actors_feature_diagnostics_diagnostics_proto_rawDesc = "" +
+const file_actors_feature_identity_diagnostics_diagnostics_proto_rawDesc = "" +
 	"\n" +
-	",actors/feature/diagnostics/diagnostics.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xe5\x04\n" +
+	"5actors/feature/identity/diagnostics/diagnostics.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xe5\x04\n" +
 	"\x0fDiagnosticCount\x12=\n" +
 	"\bplatform\x18\x01 \x01(\x0e2!.kith.v1.DiagnosticCount.PlatformR\bplatform\x12%\n" +
 	"\vapp_version\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\n" +
@@ -718,20 +718,20 @@ const file_actors_feature_diagnostics_diagnostics_proto_rawDesc = "" +
 	"\x06Totals\x12 .kith.v1.DiagnosticTotalsRequest\x1a!.kith.v1.DiagnosticTotalsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_diagnostics_diagnostics_proto_rawDescOnce sync.Once
-	file_actors_feature_diagnostics_diagnostics_proto_rawDescData []byte
+	file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescData []byte
 )
 
-func file_actors_feature_diagnostics_diagnostics_proto_rawDescGZIP() []byte {
-	file_actors_feature_diagnostics_diagnostics_proto_rawDescOnce.Do(func() {
-		file_actors_feature_diagnostics_diagnostics_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_diagnostics_diagnostics_proto_rawDesc), len(file_actors_feature_diagnostics_diagnostics_proto_rawDesc)))
+func file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_diagnostics_diagnostics_proto_rawDesc), len(file_actors_feature_identity_diagnostics_diagnostics_proto_rawDesc)))
 	})
-	return file_actors_feature_diagnostics_diagnostics_proto_rawDescData
+	return file_actors_feature_identity_diagnostics_diagnostics_proto_rawDescData
 }
 
-var file_actors_feature_diagnostics_diagnostics_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_diagnostics_diagnostics_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-var file_actors_feature_diagnostics_diagnostics_proto_goTypes = []any{
+var file_actors_feature_identity_diagnostics_diagnostics_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_actors_feature_identity_diagnostics_diagnostics_proto_goTypes = []any{
 	(DiagnosticCount_Platform)(0),     // 0: kith.v1.DiagnosticCount.Platform
 	(DiagnosticCount_Metric)(0),       // 1: kith.v1.DiagnosticCount.Metric
 	(DiagnosticCount_Screen)(0),       // 2: kith.v1.DiagnosticCount.Screen
@@ -746,7 +746,7 @@ var file_actors_feature_diagnostics_diagnostics_proto_goTypes = []any{
 	(*DiagnosticTotalsResponse)(nil),  // 11: kith.v1.DiagnosticTotalsResponse
 	(*DiagnosticDay)(nil),             // 12: kith.v1.DiagnosticDay
 }
-var file_actors_feature_diagnostics_diagnostics_proto_depIdxs = []int32{
+var file_actors_feature_identity_diagnostics_diagnostics_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DiagnosticCount.platform:type_name -> kith.v1.DiagnosticCount.Platform
 	1,  // 1: kith.v1.DiagnosticCount.metric:type_name -> kith.v1.DiagnosticCount.Metric
 	2,  // 2: kith.v1.DiagnosticCount.screen:type_name -> kith.v1.DiagnosticCount.Screen
@@ -770,9 +770,9 @@ var file_actors_feature_diagnostics_diagnostics_proto_depIdxs = []int32{
 	0,  // [0:8] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_diagnostics_diagnostics_proto_init() }
-func file_actors_feature_diagnostics_diagnostics_proto_init() {
-	if File_actors_feature_diagnostics_diagnostics_proto != nil {
+func init() { file_actors_feature_identity_diagnostics_diagnostics_proto_init() }
+func file_actors_feature_identity_diagnostics_diagnostics_proto_init() {
+	if File_actors_feature_identity_diagnostics_diagnostics_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -780,18 +780,18 @@ func file_actors_feature_diagnostics_diagnostics_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_diagnostics_diagnostics_proto_rawDesc), len(file_actors_feature_diagnostics_diagnostics_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_diagnostics_diagnostics_proto_rawDesc), len(file_actors_feature_identity_diagnostics_diagnostics_proto_rawDesc)),
 			NumEnums:      3,
 			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_diagnostics_diagnostics_proto_goTypes,
-		DependencyIndexes: file_actors_feature_diagnostics_diagnostics_proto_depIdxs,
-		EnumInfos:         file_actors_feature_diagnostics_diagnostics_proto_enumTypes,
-		MessageInfos:      file_actors_feature_diagnostics_diagnostics_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_diagnostics_diagnostics_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_diagnostics_diagnostics_proto_depIdxs,
+		EnumInfos:         file_actors_feature_identity_diagnostics_diagnostics_proto_enumTypes,
+		MessageInfos:      file_actors_feature_identity_diagnostics_diagnostics_proto_msgTypes,
 	}.Build()
-	File_actors_feature_diagnostics_diagnostics_proto = out.File
-	file_actors_feature_diagnostics_diagnostics_proto_goTypes = nil
-	file_actors_feature_diagnostics_diagnostics_proto_depIdxs = nil
+	File_actors_feature_identity_diagnostics_diagnostics_proto = out.File
+	file_actors_feature_identity_diagnostics_diagnostics_proto_goTypes = nil
+	file_actors_feature_identity_diagnostics_diagnostics_proto_depIdxs = nil
 }

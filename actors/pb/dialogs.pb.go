@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/dialogs/dialogs.proto
+// source: actors/feature/chats/dialogs/dialogs.proto
 
 package pb
 
@@ -44,7 +44,7 @@ type ListDialogsRequest struct {
 
 func (x *ListDialogsRequest) Reset() {
 	*x = ListDialogsRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -56,7 +56,7 @@ func (x *ListDialogsRequest) String() string {
 func (*ListDialogsRequest) ProtoMessage() {}
 
 func (x *ListDialogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -69,7 +69,7 @@ func (x *ListDialogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDialogsRequest.ProtoReflect.Descriptor instead.
 func (*ListDialogsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ListDialogsRequest) GetCursor() string {
@@ -144,7 +144,7 @@ type ListDialogsResponse struct {
 
 func (x *ListDialogsResponse) Reset() {
 	*x = ListDialogsResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -156,7 +156,7 @@ func (x *ListDialogsResponse) String() string {
 func (*ListDialogsResponse) ProtoMessage() {}
 
 func (x *ListDialogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -169,7 +169,7 @@ func (x *ListDialogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDialogsResponse.ProtoReflect.Descriptor instead.
 func (*ListDialogsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListDialogsResponse) GetDialogs() []*DialogItem {
@@ -220,7 +220,7 @@ type DialogItem struct {
 
 func (x *DialogItem) Reset() {
 	*x = DialogItem{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -232,7 +232,7 @@ func (x *DialogItem) String() string {
 func (*DialogItem) ProtoMessage() {}
 
 func (x *DialogItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -245,7 +245,7 @@ func (x *DialogItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogItem.ProtoReflect.Descriptor instead.
 func (*DialogItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *DialogItem) GetConversationId() uint64 {
@@ -323,7 +323,7 @@ type UnreadTotals struct {
 
 func (x *UnreadTotals) Reset() {
 	*x = UnreadTotals{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -335,7 +335,7 @@ func (x *UnreadTotals) String() string {
 func (*UnreadTotals) ProtoMessage() {}
 
 func (x *UnreadTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -348,7 +348,7 @@ func (x *UnreadTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadTotals.ProtoReflect.Descriptor instead.
 func (*UnreadTotals) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *UnreadTotals) GetUnread() uint64 {
@@ -408,7 +408,7 @@ type DialogSettings struct {
 
 func (x *DialogSettings) Reset() {
 	*x = DialogSettings{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -420,7 +420,7 @@ func (x *DialogSettings) String() string {
 func (*DialogSettings) ProtoMessage() {}
 
 func (x *DialogSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -433,7 +433,7 @@ func (x *DialogSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSettings.ProtoReflect.Descriptor instead.
 func (*DialogSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DialogSettings) GetPinned() uint32 {
@@ -491,7 +491,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +503,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +516,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Draft) GetText() string {
@@ -565,7 +565,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +577,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +590,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SyncRequest) GetToken() string {
@@ -635,7 +635,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +647,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +660,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SyncResponse) GetToken() string {
@@ -721,7 +721,7 @@ type SyncedDialog struct {
 
 func (x *SyncedDialog) Reset() {
 	*x = SyncedDialog{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +733,7 @@ func (x *SyncedDialog) String() string {
 func (*SyncedDialog) ProtoMessage() {}
 
 func (x *SyncedDialog) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +746,7 @@ func (x *SyncedDialog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncedDialog.ProtoReflect.Descriptor instead.
 func (*SyncedDialog) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SyncedDialog) GetDialog() *DialogItem {
@@ -811,7 +811,7 @@ type SetPinnedRequest struct {
 
 func (x *SetPinnedRequest) Reset() {
 	*x = SetPinnedRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -823,7 +823,7 @@ func (x *SetPinnedRequest) String() string {
 func (*SetPinnedRequest) ProtoMessage() {}
 
 func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -836,7 +836,7 @@ func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedRequest.ProtoReflect.Descriptor instead.
 func (*SetPinnedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SetPinnedRequest) GetRequestId() string {
@@ -868,7 +868,7 @@ type SetPinnedResponse struct {
 
 func (x *SetPinnedResponse) Reset() {
 	*x = SetPinnedResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -880,7 +880,7 @@ func (x *SetPinnedResponse) String() string {
 func (*SetPinnedResponse) ProtoMessage() {}
 
 func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -893,7 +893,7 @@ func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedResponse.ProtoReflect.Descriptor instead.
 func (*SetPinnedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{10}
 }
 
 type SetMutedRequest struct {
@@ -907,7 +907,7 @@ type SetMutedRequest struct {
 
 func (x *SetMutedRequest) Reset() {
 	*x = SetMutedRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -919,7 +919,7 @@ func (x *SetMutedRequest) String() string {
 func (*SetMutedRequest) ProtoMessage() {}
 
 func (x *SetMutedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +932,7 @@ func (x *SetMutedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMutedRequest.ProtoReflect.Descriptor instead.
 func (*SetMutedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetMutedRequest) GetRequestId() string {
@@ -964,7 +964,7 @@ type SetMutedResponse struct {
 
 func (x *SetMutedResponse) Reset() {
 	*x = SetMutedResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -976,7 +976,7 @@ func (x *SetMutedResponse) String() string {
 func (*SetMutedResponse) ProtoMessage() {}
 
 func (x *SetMutedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -989,7 +989,7 @@ func (x *SetMutedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMutedResponse.ProtoReflect.Descriptor instead.
 func (*SetMutedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{12}
 }
 
 type SetArchivedRequest struct {
@@ -1003,7 +1003,7 @@ type SetArchivedRequest struct {
 
 func (x *SetArchivedRequest) Reset() {
 	*x = SetArchivedRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1015,7 +1015,7 @@ func (x *SetArchivedRequest) String() string {
 func (*SetArchivedRequest) ProtoMessage() {}
 
 func (x *SetArchivedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1028,7 +1028,7 @@ func (x *SetArchivedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetArchivedRequest.ProtoReflect.Descriptor instead.
 func (*SetArchivedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetArchivedRequest) GetRequestId() string {
@@ -1060,7 +1060,7 @@ type SetArchivedResponse struct {
 
 func (x *SetArchivedResponse) Reset() {
 	*x = SetArchivedResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1072,7 +1072,7 @@ func (x *SetArchivedResponse) String() string {
 func (*SetArchivedResponse) ProtoMessage() {}
 
 func (x *SetArchivedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1085,7 +1085,7 @@ func (x *SetArchivedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetArchivedResponse.ProtoReflect.Descriptor instead.
 func (*SetArchivedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{14}
 }
 
 type SetHiddenRequest struct {
@@ -1099,7 +1099,7 @@ type SetHiddenRequest struct {
 
 func (x *SetHiddenRequest) Reset() {
 	*x = SetHiddenRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1111,7 @@ func (x *SetHiddenRequest) String() string {
 func (*SetHiddenRequest) ProtoMessage() {}
 
 func (x *SetHiddenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1124,7 @@ func (x *SetHiddenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHiddenRequest.ProtoReflect.Descriptor instead.
 func (*SetHiddenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetHiddenRequest) GetRequestId() string {
@@ -1156,7 +1156,7 @@ type SetHiddenResponse struct {
 
 func (x *SetHiddenResponse) Reset() {
 	*x = SetHiddenResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1168,7 @@ func (x *SetHiddenResponse) String() string {
 func (*SetHiddenResponse) ProtoMessage() {}
 
 func (x *SetHiddenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1181,7 @@ func (x *SetHiddenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHiddenResponse.ProtoReflect.Descriptor instead.
 func (*SetHiddenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{16}
 }
 
 type SetDraftRequest struct {
@@ -1198,7 +1198,7 @@ type SetDraftRequest struct {
 
 func (x *SetDraftRequest) Reset() {
 	*x = SetDraftRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1210,7 +1210,7 @@ func (x *SetDraftRequest) String() string {
 func (*SetDraftRequest) ProtoMessage() {}
 
 func (x *SetDraftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1223,7 +1223,7 @@ func (x *SetDraftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDraftRequest.ProtoReflect.Descriptor instead.
 func (*SetDraftRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetDraftRequest) GetRequestId() string {
@@ -1269,7 +1269,7 @@ type SetDraftResponse struct {
 
 func (x *SetDraftResponse) Reset() {
 	*x = SetDraftResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1281,7 +1281,7 @@ func (x *SetDraftResponse) String() string {
 func (*SetDraftResponse) ProtoMessage() {}
 
 func (x *SetDraftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1294,7 +1294,7 @@ func (x *SetDraftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDraftResponse.ProtoReflect.Descriptor instead.
 func (*SetDraftResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{18}
 }
 
 type MarkUnreadRequest struct {
@@ -1308,7 +1308,7 @@ type MarkUnreadRequest struct {
 
 func (x *MarkUnreadRequest) Reset() {
 	*x = MarkUnreadRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1320,7 @@ func (x *MarkUnreadRequest) String() string {
 func (*MarkUnreadRequest) ProtoMessage() {}
 
 func (x *MarkUnreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1333,7 @@ func (x *MarkUnreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkUnreadRequest.ProtoReflect.Descriptor instead.
 func (*MarkUnreadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MarkUnreadRequest) GetRequestId() string {
@@ -1365,7 +1365,7 @@ type MarkUnreadResponse struct {
 
 func (x *MarkUnreadResponse) Reset() {
 	*x = MarkUnreadResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1377,7 +1377,7 @@ func (x *MarkUnreadResponse) String() string {
 func (*MarkUnreadResponse) ProtoMessage() {}
 
 func (x *MarkUnreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1390,7 +1390,7 @@ func (x *MarkUnreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkUnreadResponse.ProtoReflect.Descriptor instead.
 func (*MarkUnreadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{20}
 }
 
 // DialogJoinedRequest and DialogLeftRequest carry the seq of the join or leave event. The higher seq wins,
@@ -1408,7 +1408,7 @@ type DialogJoinedRequest struct {
 
 func (x *DialogJoinedRequest) Reset() {
 	*x = DialogJoinedRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1420,7 +1420,7 @@ func (x *DialogJoinedRequest) String() string {
 func (*DialogJoinedRequest) ProtoMessage() {}
 
 func (x *DialogJoinedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1433,7 +1433,7 @@ func (x *DialogJoinedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogJoinedRequest.ProtoReflect.Descriptor instead.
 func (*DialogJoinedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DialogJoinedRequest) GetConversationId() uint64 {
@@ -1479,7 +1479,7 @@ type DialogJoinedResponse struct {
 
 func (x *DialogJoinedResponse) Reset() {
 	*x = DialogJoinedResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1491,7 @@ func (x *DialogJoinedResponse) String() string {
 func (*DialogJoinedResponse) ProtoMessage() {}
 
 func (x *DialogJoinedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1504,7 @@ func (x *DialogJoinedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogJoinedResponse.ProtoReflect.Descriptor instead.
 func (*DialogJoinedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{22}
 }
 
 type DialogLeftRequest struct {
@@ -1518,7 +1518,7 @@ type DialogLeftRequest struct {
 
 func (x *DialogLeftRequest) Reset() {
 	*x = DialogLeftRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1530,7 @@ func (x *DialogLeftRequest) String() string {
 func (*DialogLeftRequest) ProtoMessage() {}
 
 func (x *DialogLeftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1543,7 @@ func (x *DialogLeftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogLeftRequest.ProtoReflect.Descriptor instead.
 func (*DialogLeftRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DialogLeftRequest) GetConversationId() uint64 {
@@ -1575,7 +1575,7 @@ type DialogLeftResponse struct {
 
 func (x *DialogLeftResponse) Reset() {
 	*x = DialogLeftResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1587,7 +1587,7 @@ func (x *DialogLeftResponse) String() string {
 func (*DialogLeftResponse) ProtoMessage() {}
 
 func (x *DialogLeftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1600,7 +1600,7 @@ func (x *DialogLeftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogLeftResponse.ProtoReflect.Descriptor instead.
 func (*DialogLeftResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{24}
 }
 
 // DialogSideChangedRequest carries the user's new side of a direct conversation.
@@ -1622,7 +1622,7 @@ type DialogSideChangedRequest struct {
 
 func (x *DialogSideChangedRequest) Reset() {
 	*x = DialogSideChangedRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +1634,7 @@ func (x *DialogSideChangedRequest) String() string {
 func (*DialogSideChangedRequest) ProtoMessage() {}
 
 func (x *DialogSideChangedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +1647,7 @@ func (x *DialogSideChangedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSideChangedRequest.ProtoReflect.Descriptor instead.
 func (*DialogSideChangedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DialogSideChangedRequest) GetConversationId() uint64 {
@@ -1728,7 +1728,7 @@ type DialogSideChangedResponse struct {
 
 func (x *DialogSideChangedResponse) Reset() {
 	*x = DialogSideChangedResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +1740,7 @@ func (x *DialogSideChangedResponse) String() string {
 func (*DialogSideChangedResponse) ProtoMessage() {}
 
 func (x *DialogSideChangedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,7 +1753,7 @@ func (x *DialogSideChangedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSideChangedResponse.ProtoReflect.Descriptor instead.
 func (*DialogSideChangedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{26}
 }
 
 type DialogPeerErasedRequest struct {
@@ -1765,7 +1765,7 @@ type DialogPeerErasedRequest struct {
 
 func (x *DialogPeerErasedRequest) Reset() {
 	*x = DialogPeerErasedRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1777,7 +1777,7 @@ func (x *DialogPeerErasedRequest) String() string {
 func (*DialogPeerErasedRequest) ProtoMessage() {}
 
 func (x *DialogPeerErasedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1790,7 +1790,7 @@ func (x *DialogPeerErasedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogPeerErasedRequest.ProtoReflect.Descriptor instead.
 func (*DialogPeerErasedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DialogPeerErasedRequest) GetConversationId() uint64 {
@@ -1808,7 +1808,7 @@ type DialogPeerErasedResponse struct {
 
 func (x *DialogPeerErasedResponse) Reset() {
 	*x = DialogPeerErasedResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +1820,7 @@ func (x *DialogPeerErasedResponse) String() string {
 func (*DialogPeerErasedResponse) ProtoMessage() {}
 
 func (x *DialogPeerErasedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,7 +1833,7 @@ func (x *DialogPeerErasedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogPeerErasedResponse.ProtoReflect.Descriptor instead.
 func (*DialogPeerErasedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{28}
 }
 
 type SyncHiddenRequest struct {
@@ -1848,7 +1848,7 @@ type SyncHiddenRequest struct {
 
 func (x *SyncHiddenRequest) Reset() {
 	*x = SyncHiddenRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +1860,7 @@ func (x *SyncHiddenRequest) String() string {
 func (*SyncHiddenRequest) ProtoMessage() {}
 
 func (x *SyncHiddenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +1873,7 @@ func (x *SyncHiddenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncHiddenRequest.ProtoReflect.Descriptor instead.
 func (*SyncHiddenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SyncHiddenRequest) GetConversationId() uint64 {
@@ -1912,7 +1912,7 @@ type SyncHiddenResponse struct {
 
 func (x *SyncHiddenResponse) Reset() {
 	*x = SyncHiddenResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1924,7 +1924,7 @@ func (x *SyncHiddenResponse) String() string {
 func (*SyncHiddenResponse) ProtoMessage() {}
 
 func (x *SyncHiddenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1937,7 +1937,7 @@ func (x *SyncHiddenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncHiddenResponse.ProtoReflect.Descriptor instead.
 func (*SyncHiddenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{30}
 }
 
 type DialogMentionRequest struct {
@@ -1951,7 +1951,7 @@ type DialogMentionRequest struct {
 
 func (x *DialogMentionRequest) Reset() {
 	*x = DialogMentionRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +1963,7 @@ func (x *DialogMentionRequest) String() string {
 func (*DialogMentionRequest) ProtoMessage() {}
 
 func (x *DialogMentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +1976,7 @@ func (x *DialogMentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogMentionRequest.ProtoReflect.Descriptor instead.
 func (*DialogMentionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DialogMentionRequest) GetConversationId() uint64 {
@@ -2008,7 +2008,7 @@ type DialogMentionResponse struct {
 
 func (x *DialogMentionResponse) Reset() {
 	*x = DialogMentionResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2020,7 +2020,7 @@ func (x *DialogMentionResponse) String() string {
 func (*DialogMentionResponse) ProtoMessage() {}
 
 func (x *DialogMentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2033,7 +2033,7 @@ func (x *DialogMentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogMentionResponse.ProtoReflect.Descriptor instead.
 func (*DialogMentionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{32}
 }
 
 // DialogJoined is sent to a user's devices when a conversation is added to their chat list or message
@@ -2050,7 +2050,7 @@ type DialogJoined struct {
 
 func (x *DialogJoined) Reset() {
 	*x = DialogJoined{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2062,7 +2062,7 @@ func (x *DialogJoined) String() string {
 func (*DialogJoined) ProtoMessage() {}
 
 func (x *DialogJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2075,7 +2075,7 @@ func (x *DialogJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogJoined.ProtoReflect.Descriptor instead.
 func (*DialogJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DialogJoined) GetConversationId() uint64 {
@@ -2116,7 +2116,7 @@ type DialogLeft struct {
 
 func (x *DialogLeft) Reset() {
 	*x = DialogLeft{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2128,7 +2128,7 @@ func (x *DialogLeft) String() string {
 func (*DialogLeft) ProtoMessage() {}
 
 func (x *DialogLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2141,7 +2141,7 @@ func (x *DialogLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogLeft.ProtoReflect.Descriptor instead.
 func (*DialogLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DialogLeft) GetConversationId() uint64 {
@@ -2163,7 +2163,7 @@ type MessagesHidden struct {
 
 func (x *MessagesHidden) Reset() {
 	*x = MessagesHidden{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2175,7 +2175,7 @@ func (x *MessagesHidden) String() string {
 func (*MessagesHidden) ProtoMessage() {}
 
 func (x *MessagesHidden) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2188,7 +2188,7 @@ func (x *MessagesHidden) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesHidden.ProtoReflect.Descriptor instead.
 func (*MessagesHidden) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *MessagesHidden) GetConversationId() uint64 {
@@ -2223,7 +2223,7 @@ type DialogChanged struct {
 
 func (x *DialogChanged) Reset() {
 	*x = DialogChanged{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2235,7 @@ func (x *DialogChanged) String() string {
 func (*DialogChanged) ProtoMessage() {}
 
 func (x *DialogChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2248,7 @@ func (x *DialogChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogChanged.ProtoReflect.Descriptor instead.
 func (*DialogChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DialogChanged) GetConversationId() uint64 {
@@ -2270,7 +2270,7 @@ type Mentioned struct {
 
 func (x *Mentioned) Reset() {
 	*x = Mentioned{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2282,7 @@ func (x *Mentioned) String() string {
 func (*Mentioned) ProtoMessage() {}
 
 func (x *Mentioned) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2295,7 @@ func (x *Mentioned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mentioned.ProtoReflect.Descriptor instead.
 func (*Mentioned) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Mentioned) GetConversationId() uint64 {
@@ -2332,7 +2332,7 @@ type Dialog struct {
 
 func (x *Dialog) Reset() {
 	*x = Dialog{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2344,7 +2344,7 @@ func (x *Dialog) String() string {
 func (*Dialog) ProtoMessage() {}
 
 func (x *Dialog) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2357,7 +2357,7 @@ func (x *Dialog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialog.ProtoReflect.Descriptor instead.
 func (*Dialog) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Dialog) GetLeft() bool {
@@ -2441,7 +2441,7 @@ type DialogEntry struct {
 
 func (x *DialogEntry) Reset() {
 	*x = DialogEntry{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2453,7 +2453,7 @@ func (x *DialogEntry) String() string {
 func (*DialogEntry) ProtoMessage() {}
 
 func (x *DialogEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2466,7 +2466,7 @@ func (x *DialogEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogEntry.ProtoReflect.Descriptor instead.
 func (*DialogEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DialogEntry) GetRevision() uint64 {
@@ -2486,7 +2486,7 @@ type PinnedDialogs struct {
 
 func (x *PinnedDialogs) Reset() {
 	*x = PinnedDialogs{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2498,7 +2498,7 @@ func (x *PinnedDialogs) String() string {
 func (*PinnedDialogs) ProtoMessage() {}
 
 func (x *PinnedDialogs) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_dialogs_dialogs_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2511,7 +2511,7 @@ func (x *PinnedDialogs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinnedDialogs.ProtoReflect.Descriptor instead.
 func (*PinnedDialogs) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PinnedDialogs) GetConversationIds() []uint64 {
@@ -2521,11 +2521,11 @@ func (x *PinnedDialogs) GetConversationIds() []uint64 {
 	return nil
 }
 
-var File_actors_feature_dialogs_dialogs_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_dialogs_dialogs_proto protoreflect.FileDescriptor
 
-const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
+const file_actors_feature_chats_dialogs_dialogs_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/dialogs/dialogs.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\"actors/feature/people/people.proto\x1a&actors/feature/receipts/receipts.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xe5\x01\n" +
+	"*actors/feature/chats/dialogs/dialogs.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a(actors/feature/users/people/people.proto\x1a0actors/feature/messaging/receipts/receipts.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xe5\x01\n" +
 	"\x12ListDialogsRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1a\n" +
@@ -2733,19 +2733,19 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_dialogs_dialogs_proto_rawDescOnce sync.Once
-	file_actors_feature_dialogs_dialogs_proto_rawDescData []byte
+	file_actors_feature_chats_dialogs_dialogs_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_dialogs_dialogs_proto_rawDescData []byte
 )
 
-func file_actors_feature_dialogs_dialogs_proto_rawDescGZIP() []byte {
-	file_actors_feature_dialogs_dialogs_proto_rawDescOnce.Do(func() {
-		file_actors_feature_dialogs_dialogs_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_dialogs_dialogs_proto_rawDesc), len(file_actors_feature_dialogs_dialogs_proto_rawDesc)))
+func file_actors_feature_chats_dialogs_dialogs_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_dialogs_dialogs_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_dialogs_dialogs_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_dialogs_dialogs_proto_rawDesc), len(file_actors_feature_chats_dialogs_dialogs_proto_rawDesc)))
 	})
-	return file_actors_feature_dialogs_dialogs_proto_rawDescData
+	return file_actors_feature_chats_dialogs_dialogs_proto_rawDescData
 }
 
-var file_actors_feature_dialogs_dialogs_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
-var file_actors_feature_dialogs_dialogs_proto_goTypes = []any{
+var file_actors_feature_chats_dialogs_dialogs_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_actors_feature_chats_dialogs_dialogs_proto_goTypes = []any{
 	(*ListDialogsRequest)(nil),        // 0: kith.v1.ListDialogsRequest
 	(*ListDialogsResponse)(nil),       // 1: kith.v1.ListDialogsResponse
 	(*DialogItem)(nil),                // 2: kith.v1.DialogItem
@@ -2794,7 +2794,7 @@ var file_actors_feature_dialogs_dialogs_proto_goTypes = []any{
 	(*TextEntity)(nil),                // 45: kith.v1.TextEntity
 	(*Event)(nil),                     // 46: kith.v1.Event
 }
-var file_actors_feature_dialogs_dialogs_proto_depIdxs = []int32{
+var file_actors_feature_chats_dialogs_dialogs_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.ListDialogsResponse.dialogs:type_name -> kith.v1.DialogItem
 	3,  // 1: kith.v1.ListDialogsResponse.totals:type_name -> kith.v1.UnreadTotals
 	41, // 2: kith.v1.ListDialogsResponse.people:type_name -> kith.v1.PersonItem
@@ -2848,32 +2848,32 @@ var file_actors_feature_dialogs_dialogs_proto_depIdxs = []int32{
 	0,  // [0:18] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_dialogs_dialogs_proto_init() }
-func file_actors_feature_dialogs_dialogs_proto_init() {
-	if File_actors_feature_dialogs_dialogs_proto != nil {
+func init() { file_actors_feature_chats_dialogs_dialogs_proto_init() }
+func file_actors_feature_chats_dialogs_dialogs_proto_init() {
+	if File_actors_feature_chats_dialogs_dialogs_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_messages_messages_proto_init()
-	file_actors_feature_people_people_proto_init()
-	file_actors_feature_receipts_receipts_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
+	file_actors_feature_users_people_people_proto_init()
+	file_actors_feature_messaging_receipts_receipts_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_dialogs_dialogs_proto_rawDesc), len(file_actors_feature_dialogs_dialogs_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_dialogs_dialogs_proto_rawDesc), len(file_actors_feature_chats_dialogs_dialogs_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_dialogs_dialogs_proto_goTypes,
-		DependencyIndexes: file_actors_feature_dialogs_dialogs_proto_depIdxs,
-		MessageInfos:      file_actors_feature_dialogs_dialogs_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_dialogs_dialogs_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_dialogs_dialogs_proto_depIdxs,
+		MessageInfos:      file_actors_feature_chats_dialogs_dialogs_proto_msgTypes,
 	}.Build()
-	File_actors_feature_dialogs_dialogs_proto = out.File
-	file_actors_feature_dialogs_dialogs_proto_goTypes = nil
-	file_actors_feature_dialogs_dialogs_proto_depIdxs = nil
+	File_actors_feature_chats_dialogs_dialogs_proto = out.File
+	file_actors_feature_chats_dialogs_dialogs_proto_goTypes = nil
+	file_actors_feature_chats_dialogs_dialogs_proto_depIdxs = nil
 }

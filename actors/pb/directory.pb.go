@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/directory/directory.proto
+// source: actors/feature/platform/directory/directory.proto
 
 package pb
 
@@ -57,11 +57,11 @@ func (x DirectoryItem_List) String() string {
 }
 
 func (DirectoryItem_List) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_directory_directory_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_platform_directory_directory_proto_enumTypes[0].Descriptor()
 }
 
 func (DirectoryItem_List) Type() protoreflect.EnumType {
-	return &file_actors_feature_directory_directory_proto_enumTypes[0]
+	return &file_actors_feature_platform_directory_directory_proto_enumTypes[0]
 }
 
 func (x DirectoryItem_List) Number() protoreflect.EnumNumber {
@@ -70,7 +70,7 @@ func (x DirectoryItem_List) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DirectoryItem_List.Descriptor instead.
 func (DirectoryItem_List) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{23, 0}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{23, 0}
 }
 
 type ListUsersRequest struct {
@@ -83,7 +83,7 @@ type ListUsersRequest struct {
 
 func (x *ListUsersRequest) Reset() {
 	*x = ListUsersRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -95,7 +95,7 @@ func (x *ListUsersRequest) String() string {
 func (*ListUsersRequest) ProtoMessage() {}
 
 func (x *ListUsersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -108,7 +108,7 @@ func (x *ListUsersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsersRequest.ProtoReflect.Descriptor instead.
 func (*ListUsersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ListUsersRequest) GetCursor() string {
@@ -136,7 +136,7 @@ type ListUsersResponse struct {
 
 func (x *ListUsersResponse) Reset() {
 	*x = ListUsersResponse{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -148,7 +148,7 @@ func (x *ListUsersResponse) String() string {
 func (*ListUsersResponse) ProtoMessage() {}
 
 func (x *ListUsersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -161,7 +161,7 @@ func (x *ListUsersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsersResponse.ProtoReflect.Descriptor instead.
 func (*ListUsersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListUsersResponse) GetUsers() []*ListedUser {
@@ -198,7 +198,7 @@ type ListedUser struct {
 
 func (x *ListedUser) Reset() {
 	*x = ListedUser{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +210,7 @@ func (x *ListedUser) String() string {
 func (*ListedUser) ProtoMessage() {}
 
 func (x *ListedUser) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +223,7 @@ func (x *ListedUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedUser.ProtoReflect.Descriptor instead.
 func (*ListedUser) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ListedUser) GetUserId() string {
@@ -264,7 +264,7 @@ type ListGroupsRequest struct {
 
 func (x *ListGroupsRequest) Reset() {
 	*x = ListGroupsRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -276,7 +276,7 @@ func (x *ListGroupsRequest) String() string {
 func (*ListGroupsRequest) ProtoMessage() {}
 
 func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -289,7 +289,7 @@ func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListGroupsRequest) GetCursor() string {
@@ -317,7 +317,7 @@ type ListGroupsResponse struct {
 
 func (x *ListGroupsResponse) Reset() {
 	*x = ListGroupsResponse{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -329,7 +329,7 @@ func (x *ListGroupsResponse) String() string {
 func (*ListGroupsResponse) ProtoMessage() {}
 
 func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -342,7 +342,7 @@ func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListGroupsResponse) GetGroups() []*ListedConversation {
@@ -376,7 +376,7 @@ type ListRoomsRequest struct {
 
 func (x *ListRoomsRequest) Reset() {
 	*x = ListRoomsRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -388,7 +388,7 @@ func (x *ListRoomsRequest) String() string {
 func (*ListRoomsRequest) ProtoMessage() {}
 
 func (x *ListRoomsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -401,7 +401,7 @@ func (x *ListRoomsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoomsRequest.ProtoReflect.Descriptor instead.
 func (*ListRoomsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListRoomsRequest) GetCursor() string {
@@ -429,7 +429,7 @@ type ListRoomsResponse struct {
 
 func (x *ListRoomsResponse) Reset() {
 	*x = ListRoomsResponse{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +441,7 @@ func (x *ListRoomsResponse) String() string {
 func (*ListRoomsResponse) ProtoMessage() {}
 
 func (x *ListRoomsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +454,7 @@ func (x *ListRoomsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoomsResponse.ProtoReflect.Descriptor instead.
 func (*ListRoomsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListRoomsResponse) GetRooms() []*ListedConversation {
@@ -493,7 +493,7 @@ type ListedConversation struct {
 
 func (x *ListedConversation) Reset() {
 	*x = ListedConversation{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -505,7 +505,7 @@ func (x *ListedConversation) String() string {
 func (*ListedConversation) ProtoMessage() {}
 
 func (x *ListedConversation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +518,7 @@ func (x *ListedConversation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedConversation.ProtoReflect.Descriptor instead.
 func (*ListedConversation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListedConversation) GetConversationId() uint64 {
@@ -571,7 +571,7 @@ type DirectoryCountsRequest struct {
 
 func (x *DirectoryCountsRequest) Reset() {
 	*x = DirectoryCountsRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +583,7 @@ func (x *DirectoryCountsRequest) String() string {
 func (*DirectoryCountsRequest) ProtoMessage() {}
 
 func (x *DirectoryCountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +596,7 @@ func (x *DirectoryCountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryCountsRequest.ProtoReflect.Descriptor instead.
 func (*DirectoryCountsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{8}
 }
 
 type DirectoryCountsResponse struct {
@@ -610,7 +610,7 @@ type DirectoryCountsResponse struct {
 
 func (x *DirectoryCountsResponse) Reset() {
 	*x = DirectoryCountsResponse{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -622,7 +622,7 @@ func (x *DirectoryCountsResponse) String() string {
 func (*DirectoryCountsResponse) ProtoMessage() {}
 
 func (x *DirectoryCountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -635,7 +635,7 @@ func (x *DirectoryCountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryCountsResponse.ProtoReflect.Descriptor instead.
 func (*DirectoryCountsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DirectoryCountsResponse) GetUsers() uint32 {
@@ -671,7 +671,7 @@ type UpdateBucketRequest struct {
 
 func (x *UpdateBucketRequest) Reset() {
 	*x = UpdateBucketRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -683,7 +683,7 @@ func (x *UpdateBucketRequest) String() string {
 func (*UpdateBucketRequest) ProtoMessage() {}
 
 func (x *UpdateBucketRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -696,7 +696,7 @@ func (x *UpdateBucketRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateBucketRequest.ProtoReflect.Descriptor instead.
 func (*UpdateBucketRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UpdateBucketRequest) GetList() DirectoryItem_List {
@@ -735,7 +735,7 @@ type UpdateBucketResponse struct {
 
 func (x *UpdateBucketResponse) Reset() {
 	*x = UpdateBucketResponse{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -747,7 +747,7 @@ func (x *UpdateBucketResponse) String() string {
 func (*UpdateBucketResponse) ProtoMessage() {}
 
 func (x *UpdateBucketResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -760,7 +760,7 @@ func (x *UpdateBucketResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateBucketResponse.ProtoReflect.Descriptor instead.
 func (*UpdateBucketResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{11}
 }
 
 type ReadBucketRequest struct {
@@ -775,7 +775,7 @@ type ReadBucketRequest struct {
 
 func (x *ReadBucketRequest) Reset() {
 	*x = ReadBucketRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -787,7 +787,7 @@ func (x *ReadBucketRequest) String() string {
 func (*ReadBucketRequest) ProtoMessage() {}
 
 func (x *ReadBucketRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -800,7 +800,7 @@ func (x *ReadBucketRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadBucketRequest.ProtoReflect.Descriptor instead.
 func (*ReadBucketRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReadBucketRequest) GetBucket() string {
@@ -841,7 +841,7 @@ type ReadBucketResponse struct {
 
 func (x *ReadBucketResponse) Reset() {
 	*x = ReadBucketResponse{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -853,7 +853,7 @@ func (x *ReadBucketResponse) String() string {
 func (*ReadBucketResponse) ProtoMessage() {}
 
 func (x *ReadBucketResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -866,7 +866,7 @@ func (x *ReadBucketResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadBucketResponse.ProtoReflect.Descriptor instead.
 func (*ReadBucketResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReadBucketResponse) GetItems() []*DirectoryPosition {
@@ -894,7 +894,7 @@ type DirectoryPosition struct {
 
 func (x *DirectoryPosition) Reset() {
 	*x = DirectoryPosition{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +906,7 @@ func (x *DirectoryPosition) String() string {
 func (*DirectoryPosition) ProtoMessage() {}
 
 func (x *DirectoryPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +919,7 @@ func (x *DirectoryPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryPosition.ProtoReflect.Descriptor instead.
 func (*DirectoryPosition) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DirectoryPosition) GetCreatedAt() int64 {
@@ -945,7 +945,7 @@ type DescribeUserRequest struct {
 
 func (x *DescribeUserRequest) Reset() {
 	*x = DescribeUserRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +957,7 @@ func (x *DescribeUserRequest) String() string {
 func (*DescribeUserRequest) ProtoMessage() {}
 
 func (x *DescribeUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +970,7 @@ func (x *DescribeUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeUserRequest.ProtoReflect.Descriptor instead.
 func (*DescribeUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DescribeUserRequest) GetUser() uint64 {
@@ -989,7 +989,7 @@ type DescribeConversationRequest struct {
 
 func (x *DescribeConversationRequest) Reset() {
 	*x = DescribeConversationRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1001,7 +1001,7 @@ func (x *DescribeConversationRequest) String() string {
 func (*DescribeConversationRequest) ProtoMessage() {}
 
 func (x *DescribeConversationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1014,7 +1014,7 @@ func (x *DescribeConversationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeConversationRequest.ProtoReflect.Descriptor instead.
 func (*DescribeConversationRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DescribeConversationRequest) GetConversationId() uint64 {
@@ -1034,7 +1034,7 @@ type ScanConversationsRequest struct {
 
 func (x *ScanConversationsRequest) Reset() {
 	*x = ScanConversationsRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1046,7 +1046,7 @@ func (x *ScanConversationsRequest) String() string {
 func (*ScanConversationsRequest) ProtoMessage() {}
 
 func (x *ScanConversationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1059,7 @@ func (x *ScanConversationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanConversationsRequest.ProtoReflect.Descriptor instead.
 func (*ScanConversationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ScanConversationsRequest) GetFrom() uint64 {
@@ -1086,7 +1086,7 @@ type ScanConversationsResponse struct {
 
 func (x *ScanConversationsResponse) Reset() {
 	*x = ScanConversationsResponse{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[18]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1098,7 @@ func (x *ScanConversationsResponse) String() string {
 func (*ScanConversationsResponse) ProtoMessage() {}
 
 func (x *ScanConversationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[18]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1111,7 @@ func (x *ScanConversationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanConversationsResponse.ProtoReflect.Descriptor instead.
 func (*ScanConversationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ScanConversationsResponse) GetConversationIds() []uint64 {
@@ -1138,7 +1138,7 @@ type ReserveQuotaRequest struct {
 
 func (x *ReserveQuotaRequest) Reset() {
 	*x = ReserveQuotaRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[19]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1150,7 +1150,7 @@ func (x *ReserveQuotaRequest) String() string {
 func (*ReserveQuotaRequest) ProtoMessage() {}
 
 func (x *ReserveQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[19]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1163,7 +1163,7 @@ func (x *ReserveQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveQuotaRequest.ProtoReflect.Descriptor instead.
 func (*ReserveQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReserveQuotaRequest) GetList() DirectoryItem_List {
@@ -1188,7 +1188,7 @@ type ReserveQuotaResponse struct {
 
 func (x *ReserveQuotaResponse) Reset() {
 	*x = ReserveQuotaResponse{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[20]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1200,7 +1200,7 @@ func (x *ReserveQuotaResponse) String() string {
 func (*ReserveQuotaResponse) ProtoMessage() {}
 
 func (x *ReserveQuotaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[20]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1213,7 +1213,7 @@ func (x *ReserveQuotaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveQuotaResponse.ProtoReflect.Descriptor instead.
 func (*ReserveQuotaResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{20}
 }
 
 type SettleQuotaRequest struct {
@@ -1226,7 +1226,7 @@ type SettleQuotaRequest struct {
 
 func (x *SettleQuotaRequest) Reset() {
 	*x = SettleQuotaRequest{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[21]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1238,7 @@ func (x *SettleQuotaRequest) String() string {
 func (*SettleQuotaRequest) ProtoMessage() {}
 
 func (x *SettleQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[21]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1251,7 @@ func (x *SettleQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleQuotaRequest.ProtoReflect.Descriptor instead.
 func (*SettleQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SettleQuotaRequest) GetList() DirectoryItem_List {
@@ -1276,7 +1276,7 @@ type SettleQuotaResponse struct {
 
 func (x *SettleQuotaResponse) Reset() {
 	*x = SettleQuotaResponse{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[22]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1288,7 +1288,7 @@ func (x *SettleQuotaResponse) String() string {
 func (*SettleQuotaResponse) ProtoMessage() {}
 
 func (x *SettleQuotaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[22]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1301,7 +1301,7 @@ func (x *SettleQuotaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleQuotaResponse.ProtoReflect.Descriptor instead.
 func (*SettleQuotaResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{22}
 }
 
 // A DirectoryItem records in a bucket that a user, group or room exists. That entity removes the row when it
@@ -1314,7 +1314,7 @@ type DirectoryItem struct {
 
 func (x *DirectoryItem) Reset() {
 	*x = DirectoryItem{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[23]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1326,7 @@ func (x *DirectoryItem) String() string {
 func (*DirectoryItem) ProtoMessage() {}
 
 func (x *DirectoryItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[23]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1339,7 @@ func (x *DirectoryItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryItem.ProtoReflect.Descriptor instead.
 func (*DirectoryItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{23}
 }
 
 // DirectoryTotals counts a bucket's items in one list.
@@ -1353,7 +1353,7 @@ type DirectoryTotals struct {
 
 func (x *DirectoryTotals) Reset() {
 	*x = DirectoryTotals{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[24]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1365,7 +1365,7 @@ func (x *DirectoryTotals) String() string {
 func (*DirectoryTotals) ProtoMessage() {}
 
 func (x *DirectoryTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[24]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1378,7 +1378,7 @@ func (x *DirectoryTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryTotals.ProtoReflect.Descriptor instead.
 func (*DirectoryTotals) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DirectoryTotals) GetCount() uint32 {
@@ -1406,7 +1406,7 @@ type QuotaReservations struct {
 
 func (x *QuotaReservations) Reset() {
 	*x = QuotaReservations{}
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[25]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1418,7 +1418,7 @@ func (x *QuotaReservations) String() string {
 func (*QuotaReservations) ProtoMessage() {}
 
 func (x *QuotaReservations) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_directory_proto_msgTypes[25]
+	mi := &file_actors_feature_platform_directory_directory_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1431,7 +1431,7 @@ func (x *QuotaReservations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotaReservations.ProtoReflect.Descriptor instead.
 func (*QuotaReservations) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_directory_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_platform_directory_directory_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *QuotaReservations) GetPending() []*DirectoryPosition {
@@ -1448,11 +1448,11 @@ func (x *QuotaReservations) GetSettled() uint64 {
 	return 0
 }
 
-var File_actors_feature_directory_directory_proto protoreflect.FileDescriptor
+var File_actors_feature_platform_directory_directory_proto protoreflect.FileDescriptor
 
-const file_actors_feature_directory_directory_proto_rawDesc = "" +
+const file_actors_feature_platform_directory_directory_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/directory/directory.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"@\n" +
+	"1actors/feature/platform/directory/directory.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"@\n" +
 	"\x10ListUsersRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"l\n" +
@@ -1557,20 +1557,20 @@ const file_actors_feature_directory_directory_proto_rawDesc = "" +
 	"\x1dto enforce the app’s quotas\x1a=чтобы соблюдать квоты приложения\"\x1b用于执行应用的配额Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_directory_directory_proto_rawDescOnce sync.Once
-	file_actors_feature_directory_directory_proto_rawDescData []byte
+	file_actors_feature_platform_directory_directory_proto_rawDescOnce sync.Once
+	file_actors_feature_platform_directory_directory_proto_rawDescData []byte
 )
 
-func file_actors_feature_directory_directory_proto_rawDescGZIP() []byte {
-	file_actors_feature_directory_directory_proto_rawDescOnce.Do(func() {
-		file_actors_feature_directory_directory_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_directory_directory_proto_rawDesc), len(file_actors_feature_directory_directory_proto_rawDesc)))
+func file_actors_feature_platform_directory_directory_proto_rawDescGZIP() []byte {
+	file_actors_feature_platform_directory_directory_proto_rawDescOnce.Do(func() {
+		file_actors_feature_platform_directory_directory_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_platform_directory_directory_proto_rawDesc), len(file_actors_feature_platform_directory_directory_proto_rawDesc)))
 	})
-	return file_actors_feature_directory_directory_proto_rawDescData
+	return file_actors_feature_platform_directory_directory_proto_rawDescData
 }
 
-var file_actors_feature_directory_directory_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_directory_directory_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
-var file_actors_feature_directory_directory_proto_goTypes = []any{
+var file_actors_feature_platform_directory_directory_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_platform_directory_directory_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_actors_feature_platform_directory_directory_proto_goTypes = []any{
 	(DirectoryItem_List)(0),             // 0: kith.v1.DirectoryItem.List
 	(*ListUsersRequest)(nil),            // 1: kith.v1.ListUsersRequest
 	(*ListUsersResponse)(nil),           // 2: kith.v1.ListUsersResponse
@@ -1600,7 +1600,7 @@ var file_actors_feature_directory_directory_proto_goTypes = []any{
 	(*QuotaReservations)(nil),           // 26: kith.v1.QuotaReservations
 	(Conversation_Type)(0),              // 27: kith.v1.Conversation.Type
 }
-var file_actors_feature_directory_directory_proto_depIdxs = []int32{
+var file_actors_feature_platform_directory_directory_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.ListUsersResponse.users:type_name -> kith.v1.ListedUser
 	8,  // 1: kith.v1.ListGroupsResponse.groups:type_name -> kith.v1.ListedConversation
 	8,  // 2: kith.v1.ListRoomsResponse.rooms:type_name -> kith.v1.ListedConversation
@@ -1637,9 +1637,9 @@ var file_actors_feature_directory_directory_proto_depIdxs = []int32{
 	0,  // [0:13] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_directory_directory_proto_init() }
-func file_actors_feature_directory_directory_proto_init() {
-	if File_actors_feature_directory_directory_proto != nil {
+func init() { file_actors_feature_platform_directory_directory_proto_init() }
+func file_actors_feature_platform_directory_directory_proto_init() {
+	if File_actors_feature_platform_directory_directory_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
@@ -1648,18 +1648,18 @@ func file_actors_feature_directory_directory_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_directory_directory_proto_rawDesc), len(file_actors_feature_directory_directory_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_platform_directory_directory_proto_rawDesc), len(file_actors_feature_platform_directory_directory_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_directory_directory_proto_goTypes,
-		DependencyIndexes: file_actors_feature_directory_directory_proto_depIdxs,
-		EnumInfos:         file_actors_feature_directory_directory_proto_enumTypes,
-		MessageInfos:      file_actors_feature_directory_directory_proto_msgTypes,
+		GoTypes:           file_actors_feature_platform_directory_directory_proto_goTypes,
+		DependencyIndexes: file_actors_feature_platform_directory_directory_proto_depIdxs,
+		EnumInfos:         file_actors_feature_platform_directory_directory_proto_enumTypes,
+		MessageInfos:      file_actors_feature_platform_directory_directory_proto_msgTypes,
 	}.Build()
-	File_actors_feature_directory_directory_proto = out.File
-	file_actors_feature_directory_directory_proto_goTypes = nil
-	file_actors_feature_directory_directory_proto_depIdxs = nil
+	File_actors_feature_platform_directory_directory_proto = out.File
+	file_actors_feature_platform_directory_directory_proto_goTypes = nil
+	file_actors_feature_platform_directory_directory_proto_depIdxs = nil
 }

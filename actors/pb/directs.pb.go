@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/directs/directs.proto
+// source: actors/feature/chats/directs/directs.proto
 
 package pb
 
@@ -38,7 +38,7 @@ type OpenDirectRequest struct {
 
 func (x *OpenDirectRequest) Reset() {
 	*x = OpenDirectRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -50,7 +50,7 @@ func (x *OpenDirectRequest) String() string {
 func (*OpenDirectRequest) ProtoMessage() {}
 
 func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -63,7 +63,7 @@ func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectRequest.ProtoReflect.Descriptor instead.
 func (*OpenDirectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *OpenDirectRequest) GetUserId() string {
@@ -104,7 +104,7 @@ type OpenDirectResponse struct {
 
 func (x *OpenDirectResponse) Reset() {
 	*x = OpenDirectResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -116,7 +116,7 @@ func (x *OpenDirectResponse) String() string {
 func (*OpenDirectResponse) ProtoMessage() {}
 
 func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -129,7 +129,7 @@ func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectResponse.ProtoReflect.Descriptor instead.
 func (*OpenDirectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *OpenDirectResponse) GetConversationId() uint64 {
@@ -156,7 +156,7 @@ type AcceptDirectRequest struct {
 
 func (x *AcceptDirectRequest) Reset() {
 	*x = AcceptDirectRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -168,7 +168,7 @@ func (x *AcceptDirectRequest) String() string {
 func (*AcceptDirectRequest) ProtoMessage() {}
 
 func (x *AcceptDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -181,7 +181,7 @@ func (x *AcceptDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptDirectRequest.ProtoReflect.Descriptor instead.
 func (*AcceptDirectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *AcceptDirectRequest) GetRequestId() string {
@@ -206,7 +206,7 @@ type AcceptDirectResponse struct {
 
 func (x *AcceptDirectResponse) Reset() {
 	*x = AcceptDirectResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -218,7 +218,7 @@ func (x *AcceptDirectResponse) String() string {
 func (*AcceptDirectResponse) ProtoMessage() {}
 
 func (x *AcceptDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -231,7 +231,7 @@ func (x *AcceptDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptDirectResponse.ProtoReflect.Descriptor instead.
 func (*AcceptDirectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{3}
 }
 
 type DeclineDirectRequest struct {
@@ -244,7 +244,7 @@ type DeclineDirectRequest struct {
 
 func (x *DeclineDirectRequest) Reset() {
 	*x = DeclineDirectRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -256,7 +256,7 @@ func (x *DeclineDirectRequest) String() string {
 func (*DeclineDirectRequest) ProtoMessage() {}
 
 func (x *DeclineDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -269,7 +269,7 @@ func (x *DeclineDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineDirectRequest.ProtoReflect.Descriptor instead.
 func (*DeclineDirectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DeclineDirectRequest) GetRequestId() string {
@@ -294,7 +294,7 @@ type DeclineDirectResponse struct {
 
 func (x *DeclineDirectResponse) Reset() {
 	*x = DeclineDirectResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -306,7 +306,7 @@ func (x *DeclineDirectResponse) String() string {
 func (*DeclineDirectResponse) ProtoMessage() {}
 
 func (x *DeclineDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -319,7 +319,7 @@ func (x *DeclineDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineDirectResponse.ProtoReflect.Descriptor instead.
 func (*DeclineDirectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{5}
 }
 
 type ClearDirectRequest struct {
@@ -332,7 +332,7 @@ type ClearDirectRequest struct {
 
 func (x *ClearDirectRequest) Reset() {
 	*x = ClearDirectRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -344,7 +344,7 @@ func (x *ClearDirectRequest) String() string {
 func (*ClearDirectRequest) ProtoMessage() {}
 
 func (x *ClearDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -357,7 +357,7 @@ func (x *ClearDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearDirectRequest.ProtoReflect.Descriptor instead.
 func (*ClearDirectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ClearDirectRequest) GetRequestId() string {
@@ -383,7 +383,7 @@ type ClearDirectResponse struct {
 
 func (x *ClearDirectResponse) Reset() {
 	*x = ClearDirectResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -395,7 +395,7 @@ func (x *ClearDirectResponse) String() string {
 func (*ClearDirectResponse) ProtoMessage() {}
 
 func (x *ClearDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -408,7 +408,7 @@ func (x *ClearDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearDirectResponse.ProtoReflect.Descriptor instead.
 func (*ClearDirectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ClearDirectResponse) GetSeq() uint64 {
@@ -429,7 +429,7 @@ type CheckDirectAccessRequest struct {
 
 func (x *CheckDirectAccessRequest) Reset() {
 	*x = CheckDirectAccessRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +441,7 @@ func (x *CheckDirectAccessRequest) String() string {
 func (*CheckDirectAccessRequest) ProtoMessage() {}
 
 func (x *CheckDirectAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +454,7 @@ func (x *CheckDirectAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckDirectAccessRequest.ProtoReflect.Descriptor instead.
 func (*CheckDirectAccessRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CheckDirectAccessRequest) GetUserId() string {
@@ -493,7 +493,7 @@ type CheckDirectAccessResponse struct {
 
 func (x *CheckDirectAccessResponse) Reset() {
 	*x = CheckDirectAccessResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -505,7 +505,7 @@ func (x *CheckDirectAccessResponse) String() string {
 func (*CheckDirectAccessResponse) ProtoMessage() {}
 
 func (x *CheckDirectAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +518,7 @@ func (x *CheckDirectAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckDirectAccessResponse.ProtoReflect.Descriptor instead.
 func (*CheckDirectAccessResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CheckDirectAccessResponse) GetSide() Side {
@@ -571,7 +571,7 @@ type MayRequestRequest struct {
 
 func (x *MayRequestRequest) Reset() {
 	*x = MayRequestRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +583,7 @@ func (x *MayRequestRequest) String() string {
 func (*MayRequestRequest) ProtoMessage() {}
 
 func (x *MayRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +596,7 @@ func (x *MayRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRequestRequest.ProtoReflect.Descriptor instead.
 func (*MayRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{10}
 }
 
 type MayRequestResponse struct {
@@ -608,7 +608,7 @@ type MayRequestResponse struct {
 
 func (x *MayRequestResponse) Reset() {
 	*x = MayRequestResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +620,7 @@ func (x *MayRequestResponse) String() string {
 func (*MayRequestResponse) ProtoMessage() {}
 
 func (x *MayRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +633,7 @@ func (x *MayRequestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRequestResponse.ProtoReflect.Descriptor instead.
 func (*MayRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MayRequestResponse) GetYes() bool {
@@ -651,7 +651,7 @@ type CountRequestRequest struct {
 
 func (x *CountRequestRequest) Reset() {
 	*x = CountRequestRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -663,7 +663,7 @@ func (x *CountRequestRequest) String() string {
 func (*CountRequestRequest) ProtoMessage() {}
 
 func (x *CountRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -676,7 +676,7 @@ func (x *CountRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequestRequest.ProtoReflect.Descriptor instead.
 func (*CountRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{12}
 }
 
 type CountRequestResponse struct {
@@ -687,7 +687,7 @@ type CountRequestResponse struct {
 
 func (x *CountRequestResponse) Reset() {
 	*x = CountRequestResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -699,7 +699,7 @@ func (x *CountRequestResponse) String() string {
 func (*CountRequestResponse) ProtoMessage() {}
 
 func (x *CountRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -712,7 +712,7 @@ func (x *CountRequestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequestResponse.ProtoReflect.Descriptor instead.
 func (*CountRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{13}
 }
 
 // SetDirectBlockedRequest reports that the caller has blocked or unblocked `user_id`.
@@ -728,7 +728,7 @@ type SetDirectBlockedRequest struct {
 
 func (x *SetDirectBlockedRequest) Reset() {
 	*x = SetDirectBlockedRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -740,7 +740,7 @@ func (x *SetDirectBlockedRequest) String() string {
 func (*SetDirectBlockedRequest) ProtoMessage() {}
 
 func (x *SetDirectBlockedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -753,7 +753,7 @@ func (x *SetDirectBlockedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDirectBlockedRequest.ProtoReflect.Descriptor instead.
 func (*SetDirectBlockedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetDirectBlockedRequest) GetUserId() string {
@@ -792,7 +792,7 @@ type SetDirectBlockedResponse struct {
 
 func (x *SetDirectBlockedResponse) Reset() {
 	*x = SetDirectBlockedResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -804,7 +804,7 @@ func (x *SetDirectBlockedResponse) String() string {
 func (*SetDirectBlockedResponse) ProtoMessage() {}
 
 func (x *SetDirectBlockedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -817,7 +817,7 @@ func (x *SetDirectBlockedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDirectBlockedResponse.ProtoReflect.Descriptor instead.
 func (*SetDirectBlockedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{15}
 }
 
 type ReviewDirectsRequest struct {
@@ -829,7 +829,7 @@ type ReviewDirectsRequest struct {
 
 func (x *ReviewDirectsRequest) Reset() {
 	*x = ReviewDirectsRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -841,7 +841,7 @@ func (x *ReviewDirectsRequest) String() string {
 func (*ReviewDirectsRequest) ProtoMessage() {}
 
 func (x *ReviewDirectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -854,7 +854,7 @@ func (x *ReviewDirectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewDirectsRequest.ProtoReflect.Descriptor instead.
 func (*ReviewDirectsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReviewDirectsRequest) GetCursor() string {
@@ -872,7 +872,7 @@ type ReviewDirectsResponse struct {
 
 func (x *ReviewDirectsResponse) Reset() {
 	*x = ReviewDirectsResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +884,7 @@ func (x *ReviewDirectsResponse) String() string {
 func (*ReviewDirectsResponse) ProtoMessage() {}
 
 func (x *ReviewDirectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +897,7 @@ func (x *ReviewDirectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewDirectsResponse.ProtoReflect.Descriptor instead.
 func (*ReviewDirectsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{17}
 }
 
 type CloseForMinorRequest struct {
@@ -909,7 +909,7 @@ type CloseForMinorRequest struct {
 
 func (x *CloseForMinorRequest) Reset() {
 	*x = CloseForMinorRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -921,7 +921,7 @@ func (x *CloseForMinorRequest) String() string {
 func (*CloseForMinorRequest) ProtoMessage() {}
 
 func (x *CloseForMinorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -934,7 +934,7 @@ func (x *CloseForMinorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseForMinorRequest.ProtoReflect.Descriptor instead.
 func (*CloseForMinorRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CloseForMinorRequest) GetUserId() string {
@@ -953,7 +953,7 @@ type CloseForMinorResponse struct {
 
 func (x *CloseForMinorResponse) Reset() {
 	*x = CloseForMinorResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -965,7 +965,7 @@ func (x *CloseForMinorResponse) String() string {
 func (*CloseForMinorResponse) ProtoMessage() {}
 
 func (x *CloseForMinorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -978,7 +978,7 @@ func (x *CloseForMinorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseForMinorResponse.ProtoReflect.Descriptor instead.
 func (*CloseForMinorResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CloseForMinorResponse) GetClosed() bool {
@@ -998,7 +998,7 @@ type DirectOpened struct {
 
 func (x *DirectOpened) Reset() {
 	*x = DirectOpened{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +1010,7 @@ func (x *DirectOpened) String() string {
 func (*DirectOpened) ProtoMessage() {}
 
 func (x *DirectOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,7 +1023,7 @@ func (x *DirectOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectOpened.ProtoReflect.Descriptor instead.
 func (*DirectOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DirectOpened) GetUserIds() []string {
@@ -1047,7 +1047,7 @@ type DirectAccess struct {
 
 func (x *DirectAccess) Reset() {
 	*x = DirectAccess{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1059,7 +1059,7 @@ func (x *DirectAccess) String() string {
 func (*DirectAccess) ProtoMessage() {}
 
 func (x *DirectAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1072,7 +1072,7 @@ func (x *DirectAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectAccess.ProtoReflect.Descriptor instead.
 func (*DirectAccess) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DirectAccess) GetBlocked() bool {
@@ -1113,7 +1113,7 @@ type RequestQuota struct {
 
 func (x *RequestQuota) Reset() {
 	*x = RequestQuota{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1125,7 @@ func (x *RequestQuota) String() string {
 func (*RequestQuota) ProtoMessage() {}
 
 func (x *RequestQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_directs_directs_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1138,7 @@ func (x *RequestQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestQuota.ProtoReflect.Descriptor instead.
 func (*RequestQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_chats_directs_directs_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RequestQuota) GetCountsUntil() int64 {
@@ -1148,11 +1148,11 @@ func (x *RequestQuota) GetCountsUntil() int64 {
 	return 0
 }
 
-var File_actors_feature_directs_directs_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_directs_directs_proto protoreflect.FileDescriptor
 
-const file_actors_feature_directs_directs_proto_rawDesc = "" +
+const file_actors_feature_chats_directs_directs_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/directs/directs.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\x8e\x01\n" +
+	"*actors/feature/chats/directs/directs.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\x8e\x01\n" +
 	"\x11OpenDirectRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
@@ -1234,19 +1234,19 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_directs_directs_proto_rawDescOnce sync.Once
-	file_actors_feature_directs_directs_proto_rawDescData []byte
+	file_actors_feature_chats_directs_directs_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_directs_directs_proto_rawDescData []byte
 )
 
-func file_actors_feature_directs_directs_proto_rawDescGZIP() []byte {
-	file_actors_feature_directs_directs_proto_rawDescOnce.Do(func() {
-		file_actors_feature_directs_directs_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_directs_directs_proto_rawDesc), len(file_actors_feature_directs_directs_proto_rawDesc)))
+func file_actors_feature_chats_directs_directs_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_directs_directs_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_directs_directs_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_directs_directs_proto_rawDesc), len(file_actors_feature_chats_directs_directs_proto_rawDesc)))
 	})
-	return file_actors_feature_directs_directs_proto_rawDescData
+	return file_actors_feature_chats_directs_directs_proto_rawDescData
 }
 
-var file_actors_feature_directs_directs_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
-var file_actors_feature_directs_directs_proto_goTypes = []any{
+var file_actors_feature_chats_directs_directs_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_actors_feature_chats_directs_directs_proto_goTypes = []any{
 	(*OpenDirectRequest)(nil),         // 0: kith.v1.OpenDirectRequest
 	(*OpenDirectResponse)(nil),        // 1: kith.v1.OpenDirectResponse
 	(*AcceptDirectRequest)(nil),       // 2: kith.v1.AcceptDirectRequest
@@ -1272,7 +1272,7 @@ var file_actors_feature_directs_directs_proto_goTypes = []any{
 	(*RequestQuota)(nil),              // 22: kith.v1.RequestQuota
 	(Side)(0),                         // 23: kith.v1.Side
 }
-var file_actors_feature_directs_directs_proto_depIdxs = []int32{
+var file_actors_feature_chats_directs_directs_proto_depIdxs = []int32{
 	23, // 0: kith.v1.CheckDirectAccessResponse.side:type_name -> kith.v1.Side
 	23, // 1: kith.v1.SetDirectBlockedRequest.side:type_name -> kith.v1.Side
 	23, // 2: kith.v1.DirectAccess.side:type_name -> kith.v1.Side
@@ -1303,9 +1303,9 @@ var file_actors_feature_directs_directs_proto_depIdxs = []int32{
 	0,  // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_directs_directs_proto_init() }
-func file_actors_feature_directs_directs_proto_init() {
-	if File_actors_feature_directs_directs_proto != nil {
+func init() { file_actors_feature_chats_directs_directs_proto_init() }
+func file_actors_feature_chats_directs_directs_proto_init() {
+	if File_actors_feature_chats_directs_directs_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
@@ -1314,17 +1314,17 @@ func file_actors_feature_directs_directs_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_directs_directs_proto_rawDesc), len(file_actors_feature_directs_directs_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_directs_directs_proto_rawDesc), len(file_actors_feature_chats_directs_directs_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_directs_directs_proto_goTypes,
-		DependencyIndexes: file_actors_feature_directs_directs_proto_depIdxs,
-		MessageInfos:      file_actors_feature_directs_directs_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_directs_directs_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_directs_directs_proto_depIdxs,
+		MessageInfos:      file_actors_feature_chats_directs_directs_proto_msgTypes,
 	}.Build()
-	File_actors_feature_directs_directs_proto = out.File
-	file_actors_feature_directs_directs_proto_goTypes = nil
-	file_actors_feature_directs_directs_proto_depIdxs = nil
+	File_actors_feature_chats_directs_directs_proto = out.File
+	file_actors_feature_chats_directs_directs_proto_goTypes = nil
+	file_actors_feature_chats_directs_directs_proto_depIdxs = nil
 }

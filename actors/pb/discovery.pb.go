@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/discovery/discovery.proto
+// source: actors/feature/community/discovery/discovery.proto
 
 package pb
 
@@ -66,11 +66,11 @@ func (x DiscoveryItem_Kind) String() string {
 }
 
 func (DiscoveryItem_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_discovery_discovery_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_community_discovery_discovery_proto_enumTypes[0].Descriptor()
 }
 
 func (DiscoveryItem_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_discovery_discovery_proto_enumTypes[0]
+	return &file_actors_feature_community_discovery_discovery_proto_enumTypes[0]
 }
 
 func (x DiscoveryItem_Kind) Number() protoreflect.EnumNumber {
@@ -79,7 +79,7 @@ func (x DiscoveryItem_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DiscoveryItem_Kind.Descriptor instead.
 func (DiscoveryItem_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{0, 0}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{0, 0}
 }
 
 type Recommendation_Reason int32
@@ -124,11 +124,11 @@ func (x Recommendation_Reason) String() string {
 }
 
 func (Recommendation_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_discovery_discovery_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_community_discovery_discovery_proto_enumTypes[1].Descriptor()
 }
 
 func (Recommendation_Reason) Type() protoreflect.EnumType {
-	return &file_actors_feature_discovery_discovery_proto_enumTypes[1]
+	return &file_actors_feature_community_discovery_discovery_proto_enumTypes[1]
 }
 
 func (x Recommendation_Reason) Number() protoreflect.EnumNumber {
@@ -137,7 +137,7 @@ func (x Recommendation_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Recommendation_Reason.Descriptor instead.
 func (Recommendation_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{5, 0}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{5, 0}
 }
 
 // A DiscoveryItem is a search result or a recommended item.
@@ -166,7 +166,7 @@ type DiscoveryItem struct {
 
 func (x *DiscoveryItem) Reset() {
 	*x = DiscoveryItem{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[0]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -178,7 +178,7 @@ func (x *DiscoveryItem) String() string {
 func (*DiscoveryItem) ProtoMessage() {}
 
 func (x *DiscoveryItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[0]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -191,7 +191,7 @@ func (x *DiscoveryItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoveryItem.ProtoReflect.Descriptor instead.
 func (*DiscoveryItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *DiscoveryItem) GetKind() DiscoveryItem_Kind {
@@ -325,7 +325,7 @@ type DiscoverRequest struct {
 
 func (x *DiscoverRequest) Reset() {
 	*x = DiscoverRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[1]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -337,7 +337,7 @@ func (x *DiscoverRequest) String() string {
 func (*DiscoverRequest) ProtoMessage() {}
 
 func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[1]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -350,7 +350,7 @@ func (x *DiscoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoverRequest.ProtoReflect.Descriptor instead.
 func (*DiscoverRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *DiscoverRequest) GetWords() string {
@@ -414,7 +414,7 @@ type DiscoverResponse struct {
 
 func (x *DiscoverResponse) Reset() {
 	*x = DiscoverResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[2]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -426,7 +426,7 @@ func (x *DiscoverResponse) String() string {
 func (*DiscoverResponse) ProtoMessage() {}
 
 func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[2]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -439,7 +439,7 @@ func (x *DiscoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscoverResponse.ProtoReflect.Descriptor instead.
 func (*DiscoverResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *DiscoverResponse) GetFound() []*DiscoveryItem {
@@ -465,7 +465,7 @@ type RecommendRequest struct {
 
 func (x *RecommendRequest) Reset() {
 	*x = RecommendRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[3]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -477,7 +477,7 @@ func (x *RecommendRequest) String() string {
 func (*RecommendRequest) ProtoMessage() {}
 
 func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[3]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -490,7 +490,7 @@ func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendRequest.ProtoReflect.Descriptor instead.
 func (*RecommendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RecommendRequest) GetDistrict() string {
@@ -509,7 +509,7 @@ type RecommendResponse struct {
 
 func (x *RecommendResponse) Reset() {
 	*x = RecommendResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[4]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -521,7 +521,7 @@ func (x *RecommendResponse) String() string {
 func (*RecommendResponse) ProtoMessage() {}
 
 func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[4]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -534,7 +534,7 @@ func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendResponse.ProtoReflect.Descriptor instead.
 func (*RecommendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RecommendResponse) GetRecommended() []*Recommendation {
@@ -556,7 +556,7 @@ type Recommendation struct {
 
 func (x *Recommendation) Reset() {
 	*x = Recommendation{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[5]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -568,7 +568,7 @@ func (x *Recommendation) String() string {
 func (*Recommendation) ProtoMessage() {}
 
 func (x *Recommendation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[5]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -581,7 +581,7 @@ func (x *Recommendation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recommendation.ProtoReflect.Descriptor instead.
 func (*Recommendation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Recommendation) GetWhat() *DiscoveryItem {
@@ -622,7 +622,7 @@ type DismissRecommendedRequest struct {
 
 func (x *DismissRecommendedRequest) Reset() {
 	*x = DismissRecommendedRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[6]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +634,7 @@ func (x *DismissRecommendedRequest) String() string {
 func (*DismissRecommendedRequest) ProtoMessage() {}
 
 func (x *DismissRecommendedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[6]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +647,7 @@ func (x *DismissRecommendedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissRecommendedRequest.ProtoReflect.Descriptor instead.
 func (*DismissRecommendedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DismissRecommendedRequest) GetConversationId() uint64 {
@@ -672,7 +672,7 @@ type DismissRecommendedResponse struct {
 
 func (x *DismissRecommendedResponse) Reset() {
 	*x = DismissRecommendedResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[7]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -684,7 +684,7 @@ func (x *DismissRecommendedResponse) String() string {
 func (*DismissRecommendedResponse) ProtoMessage() {}
 
 func (x *DismissRecommendedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[7]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -697,7 +697,7 @@ func (x *DismissRecommendedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissRecommendedResponse.ProtoReflect.Descriptor instead.
 func (*DismissRecommendedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{7}
 }
 
 type SetListedPageRequest struct {
@@ -710,7 +710,7 @@ type SetListedPageRequest struct {
 
 func (x *SetListedPageRequest) Reset() {
 	*x = SetListedPageRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[8]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +722,7 @@ func (x *SetListedPageRequest) String() string {
 func (*SetListedPageRequest) ProtoMessage() {}
 
 func (x *SetListedPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[8]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +735,7 @@ func (x *SetListedPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetListedPageRequest.ProtoReflect.Descriptor instead.
 func (*SetListedPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetListedPageRequest) GetTags() []string {
@@ -760,7 +760,7 @@ type SetListedPageResponse struct {
 
 func (x *SetListedPageResponse) Reset() {
 	*x = SetListedPageResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[9]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -772,7 +772,7 @@ func (x *SetListedPageResponse) String() string {
 func (*SetListedPageResponse) ProtoMessage() {}
 
 func (x *SetListedPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[9]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -785,7 +785,7 @@ func (x *SetListedPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetListedPageResponse.ProtoReflect.Descriptor instead.
 func (*SetListedPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{9}
 }
 
 type GetListedPageRequest struct {
@@ -796,7 +796,7 @@ type GetListedPageRequest struct {
 
 func (x *GetListedPageRequest) Reset() {
 	*x = GetListedPageRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[10]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +808,7 @@ func (x *GetListedPageRequest) String() string {
 func (*GetListedPageRequest) ProtoMessage() {}
 
 func (x *GetListedPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[10]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +821,7 @@ func (x *GetListedPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetListedPageRequest.ProtoReflect.Descriptor instead.
 func (*GetListedPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{10}
 }
 
 type GetListedPageResponse struct {
@@ -834,7 +834,7 @@ type GetListedPageResponse struct {
 
 func (x *GetListedPageResponse) Reset() {
 	*x = GetListedPageResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[11]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -846,7 +846,7 @@ func (x *GetListedPageResponse) String() string {
 func (*GetListedPageResponse) ProtoMessage() {}
 
 func (x *GetListedPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[11]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -859,7 +859,7 @@ func (x *GetListedPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetListedPageResponse.ProtoReflect.Descriptor instead.
 func (*GetListedPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetListedPageResponse) GetTags() []string {
@@ -886,7 +886,7 @@ type CollectDiscoveredRequest struct {
 
 func (x *CollectDiscoveredRequest) Reset() {
 	*x = CollectDiscoveredRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[12]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +898,7 @@ func (x *CollectDiscoveredRequest) String() string {
 func (*CollectDiscoveredRequest) ProtoMessage() {}
 
 func (x *CollectDiscoveredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[12]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +911,7 @@ func (x *CollectDiscoveredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDiscoveredRequest.ProtoReflect.Descriptor instead.
 func (*CollectDiscoveredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CollectDiscoveredRequest) GetFilter() *DiscoverRequest {
@@ -940,7 +940,7 @@ type PickRecommendedRequest struct {
 
 func (x *PickRecommendedRequest) Reset() {
 	*x = PickRecommendedRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[13]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -952,7 +952,7 @@ func (x *PickRecommendedRequest) String() string {
 func (*PickRecommendedRequest) ProtoMessage() {}
 
 func (x *PickRecommendedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[13]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -965,7 +965,7 @@ func (x *PickRecommendedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PickRecommendedRequest.ProtoReflect.Descriptor instead.
 func (*PickRecommendedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PickRecommendedRequest) GetDistrict() string {
@@ -1009,7 +1009,7 @@ type ScanDirectoryRequest struct {
 
 func (x *ScanDirectoryRequest) Reset() {
 	*x = ScanDirectoryRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[14]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1021,7 +1021,7 @@ func (x *ScanDirectoryRequest) String() string {
 func (*ScanDirectoryRequest) ProtoMessage() {}
 
 func (x *ScanDirectoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[14]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1034,7 +1034,7 @@ func (x *ScanDirectoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanDirectoryRequest.ProtoReflect.Descriptor instead.
 func (*ScanDirectoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ScanDirectoryRequest) GetShard() string {
@@ -1082,7 +1082,7 @@ type ScanDirectoryResponse struct {
 
 func (x *ScanDirectoryResponse) Reset() {
 	*x = ScanDirectoryResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[15]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1094,7 +1094,7 @@ func (x *ScanDirectoryResponse) String() string {
 func (*ScanDirectoryResponse) ProtoMessage() {}
 
 func (x *ScanDirectoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[15]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1107,7 +1107,7 @@ func (x *ScanDirectoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanDirectoryResponse.ProtoReflect.Descriptor instead.
 func (*ScanDirectoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ScanDirectoryResponse) GetHits() []*DirectoryHit {
@@ -1134,7 +1134,7 @@ type DirectoryHit struct {
 
 func (x *DirectoryHit) Reset() {
 	*x = DirectoryHit{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[16]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1146,7 +1146,7 @@ func (x *DirectoryHit) String() string {
 func (*DirectoryHit) ProtoMessage() {}
 
 func (x *DirectoryHit) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[16]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1159,7 +1159,7 @@ func (x *DirectoryHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryHit.ProtoReflect.Descriptor instead.
 func (*DirectoryHit) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DirectoryHit) GetPlace() uint64 {
@@ -1188,7 +1188,7 @@ type DirectoryRef struct {
 
 func (x *DirectoryRef) Reset() {
 	*x = DirectoryRef{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[17]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1200,7 +1200,7 @@ func (x *DirectoryRef) String() string {
 func (*DirectoryRef) ProtoMessage() {}
 
 func (x *DirectoryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[17]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1213,7 +1213,7 @@ func (x *DirectoryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryRef.ProtoReflect.Descriptor instead.
 func (*DirectoryRef) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DirectoryRef) GetConversationId() uint64 {
@@ -1247,7 +1247,7 @@ type UpdateDirectoryRequest struct {
 
 func (x *UpdateDirectoryRequest) Reset() {
 	*x = UpdateDirectoryRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[18]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1259,7 +1259,7 @@ func (x *UpdateDirectoryRequest) String() string {
 func (*UpdateDirectoryRequest) ProtoMessage() {}
 
 func (x *UpdateDirectoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[18]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1272,7 +1272,7 @@ func (x *UpdateDirectoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateDirectoryRequest.ProtoReflect.Descriptor instead.
 func (*UpdateDirectoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UpdateDirectoryRequest) GetShard() uint32 {
@@ -1297,7 +1297,7 @@ type UpdateDirectoryResponse struct {
 
 func (x *UpdateDirectoryResponse) Reset() {
 	*x = UpdateDirectoryResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[19]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1309,7 +1309,7 @@ func (x *UpdateDirectoryResponse) String() string {
 func (*UpdateDirectoryResponse) ProtoMessage() {}
 
 func (x *UpdateDirectoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[19]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1322,7 +1322,7 @@ func (x *UpdateDirectoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateDirectoryResponse.ProtoReflect.Descriptor instead.
 func (*UpdateDirectoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{19}
 }
 
 type DirectoryKeysRequest struct {
@@ -1335,7 +1335,7 @@ type DirectoryKeysRequest struct {
 
 func (x *DirectoryKeysRequest) Reset() {
 	*x = DirectoryKeysRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[20]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1347,7 +1347,7 @@ func (x *DirectoryKeysRequest) String() string {
 func (*DirectoryKeysRequest) ProtoMessage() {}
 
 func (x *DirectoryKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[20]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1360,7 +1360,7 @@ func (x *DirectoryKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryKeysRequest.ProtoReflect.Descriptor instead.
 func (*DirectoryKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DirectoryKeysRequest) GetConversationId() uint64 {
@@ -1386,7 +1386,7 @@ type PageDirectoryKeysRequest struct {
 
 func (x *PageDirectoryKeysRequest) Reset() {
 	*x = PageDirectoryKeysRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[21]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1398,7 @@ func (x *PageDirectoryKeysRequest) String() string {
 func (*PageDirectoryKeysRequest) ProtoMessage() {}
 
 func (x *PageDirectoryKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[21]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1411,7 @@ func (x *PageDirectoryKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageDirectoryKeysRequest.ProtoReflect.Descriptor instead.
 func (*PageDirectoryKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PageDirectoryKeysRequest) GetUser() uint64 {
@@ -1433,7 +1433,7 @@ type DirectoryKeys struct {
 
 func (x *DirectoryKeys) Reset() {
 	*x = DirectoryKeys{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[22]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1445,7 @@ func (x *DirectoryKeys) String() string {
 func (*DirectoryKeys) ProtoMessage() {}
 
 func (x *DirectoryKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[22]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1458,7 @@ func (x *DirectoryKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryKeys.ProtoReflect.Descriptor instead.
 func (*DirectoryKeys) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DirectoryKeys) GetKeys() []uint64 {
@@ -1500,7 +1500,7 @@ type ShowDiscoveredRequest struct {
 
 func (x *ShowDiscoveredRequest) Reset() {
 	*x = ShowDiscoveredRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[23]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1512,7 @@ func (x *ShowDiscoveredRequest) String() string {
 func (*ShowDiscoveredRequest) ProtoMessage() {}
 
 func (x *ShowDiscoveredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[23]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1525,7 @@ func (x *ShowDiscoveredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDiscoveredRequest.ProtoReflect.Descriptor instead.
 func (*ShowDiscoveredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ShowDiscoveredRequest) GetConversationId() uint64 {
@@ -1559,7 +1559,7 @@ type ShowDiscoveredPageRequest struct {
 
 func (x *ShowDiscoveredPageRequest) Reset() {
 	*x = ShowDiscoveredPageRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[24]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1571,7 @@ func (x *ShowDiscoveredPageRequest) String() string {
 func (*ShowDiscoveredPageRequest) ProtoMessage() {}
 
 func (x *ShowDiscoveredPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[24]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1584,7 @@ func (x *ShowDiscoveredPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDiscoveredPageRequest.ProtoReflect.Descriptor instead.
 func (*ShowDiscoveredPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ShowDiscoveredPageRequest) GetUser() uint64 {
@@ -1611,7 +1611,7 @@ type ReviewListingsRequest struct {
 
 func (x *ReviewListingsRequest) Reset() {
 	*x = ReviewListingsRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[25]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1623,7 @@ func (x *ReviewListingsRequest) String() string {
 func (*ReviewListingsRequest) ProtoMessage() {}
 
 func (x *ReviewListingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[25]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1636,7 @@ func (x *ReviewListingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewListingsRequest.ProtoReflect.Descriptor instead.
 func (*ReviewListingsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReviewListingsRequest) GetAfter() uint64 {
@@ -1661,7 +1661,7 @@ type ReviewListingsResponse struct {
 
 func (x *ReviewListingsResponse) Reset() {
 	*x = ReviewListingsResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[26]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1673,7 @@ func (x *ReviewListingsResponse) String() string {
 func (*ReviewListingsResponse) ProtoMessage() {}
 
 func (x *ReviewListingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[26]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1686,7 @@ func (x *ReviewListingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewListingsResponse.ProtoReflect.Descriptor instead.
 func (*ReviewListingsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{26}
 }
 
 // A DirectoryListing records the state last published to the directory for a conversation, page or meetup.
@@ -1701,7 +1701,7 @@ type DirectoryListing struct {
 
 func (x *DirectoryListing) Reset() {
 	*x = DirectoryListing{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[27]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1713,7 +1713,7 @@ func (x *DirectoryListing) String() string {
 func (*DirectoryListing) ProtoMessage() {}
 
 func (x *DirectoryListing) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[27]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,7 +1726,7 @@ func (x *DirectoryListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryListing.ProtoReflect.Descriptor instead.
 func (*DirectoryListing) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DirectoryListing) GetShard() uint32 {
@@ -1764,7 +1764,7 @@ type DirectoryEntry struct {
 
 func (x *DirectoryEntry) Reset() {
 	*x = DirectoryEntry{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[28]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1776,7 +1776,7 @@ func (x *DirectoryEntry) String() string {
 func (*DirectoryEntry) ProtoMessage() {}
 
 func (x *DirectoryEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[28]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1789,7 +1789,7 @@ func (x *DirectoryEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryEntry.ProtoReflect.Descriptor instead.
 func (*DirectoryEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DirectoryEntry) GetWhat() *DirectoryRef {
@@ -1831,7 +1831,7 @@ type KeyedEntry struct {
 
 func (x *KeyedEntry) Reset() {
 	*x = KeyedEntry{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[29]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1843,7 +1843,7 @@ func (x *KeyedEntry) String() string {
 func (*KeyedEntry) ProtoMessage() {}
 
 func (x *KeyedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[29]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1856,7 +1856,7 @@ func (x *KeyedEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedEntry.ProtoReflect.Descriptor instead.
 func (*KeyedEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *KeyedEntry) GetEntry() uint64 {
@@ -1877,7 +1877,7 @@ type ListedPage struct {
 
 func (x *ListedPage) Reset() {
 	*x = ListedPage{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[30]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +1889,7 @@ func (x *ListedPage) String() string {
 func (*ListedPage) ProtoMessage() {}
 
 func (x *ListedPage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[30]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +1902,7 @@ func (x *ListedPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedPage.ProtoReflect.Descriptor instead.
 func (*ListedPage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListedPage) GetTags() []string {
@@ -1931,7 +1931,7 @@ type Dismissal struct {
 
 func (x *Dismissal) Reset() {
 	*x = Dismissal{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[31]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +1943,7 @@ func (x *Dismissal) String() string {
 func (*Dismissal) ProtoMessage() {}
 
 func (x *Dismissal) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[31]
+	mi := &file_actors_feature_community_discovery_discovery_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +1956,7 @@ func (x *Dismissal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismissal.ProtoReflect.Descriptor instead.
 func (*Dismissal) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_community_discovery_discovery_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Dismissal) GetConversationId() uint64 {
@@ -1980,11 +1980,11 @@ func (x *Dismissal) GetAt() int64 {
 	return 0
 }
 
-var File_actors_feature_discovery_discovery_proto protoreflect.FileDescriptor
+var File_actors_feature_community_discovery_discovery_proto protoreflect.FileDescriptor
 
-const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
+const file_actors_feature_community_discovery_discovery_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/discovery/discovery.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/meetups/meetups.proto\x1a&actors/feature/messages/messages.proto\x1a\"actors/feature/people/people.proto\x1a%actors/feature/posts/post_items.proto\x1a\x17actors/pb/options.proto\"\xf5\x04\n" +
+	"2actors/feature/community/discovery/discovery.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a.actors/feature/community/meetups/meetups.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a(actors/feature/users/people/people.proto\x1a/actors/feature/community/posts/post_items.proto\x1a\x17actors/pb/options.proto\"\xf5\x04\n" +
 	"\rDiscoveryItem\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.kith.v1.DiscoveryItem.KindR\x04kind\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -2142,20 +2142,20 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\x06Review\x12\x1e.kith.v1.ReviewListingsRequest\x1a\x1f.kith.v1.ReviewListingsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_discovery_discovery_proto_rawDescOnce sync.Once
-	file_actors_feature_discovery_discovery_proto_rawDescData []byte
+	file_actors_feature_community_discovery_discovery_proto_rawDescOnce sync.Once
+	file_actors_feature_community_discovery_discovery_proto_rawDescData []byte
 )
 
-func file_actors_feature_discovery_discovery_proto_rawDescGZIP() []byte {
-	file_actors_feature_discovery_discovery_proto_rawDescOnce.Do(func() {
-		file_actors_feature_discovery_discovery_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_discovery_discovery_proto_rawDesc), len(file_actors_feature_discovery_discovery_proto_rawDesc)))
+func file_actors_feature_community_discovery_discovery_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_discovery_discovery_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_discovery_discovery_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_discovery_discovery_proto_rawDesc), len(file_actors_feature_community_discovery_discovery_proto_rawDesc)))
 	})
-	return file_actors_feature_discovery_discovery_proto_rawDescData
+	return file_actors_feature_community_discovery_discovery_proto_rawDescData
 }
 
-var file_actors_feature_discovery_discovery_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_discovery_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
-var file_actors_feature_discovery_discovery_proto_goTypes = []any{
+var file_actors_feature_community_discovery_discovery_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_community_discovery_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_actors_feature_community_discovery_discovery_proto_goTypes = []any{
 	(DiscoveryItem_Kind)(0),            // 0: kith.v1.DiscoveryItem.Kind
 	(Recommendation_Reason)(0),         // 1: kith.v1.Recommendation.Reason
 	(*DiscoveryItem)(nil),              // 2: kith.v1.DiscoveryItem
@@ -2196,7 +2196,7 @@ var file_actors_feature_discovery_discovery_proto_goTypes = []any{
 	(*MeetupItem)(nil),                 // 37: kith.v1.MeetupItem
 	(*PersonItem)(nil),                 // 38: kith.v1.PersonItem
 }
-var file_actors_feature_discovery_discovery_proto_depIdxs = []int32{
+var file_actors_feature_community_discovery_discovery_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DiscoveryItem.kind:type_name -> kith.v1.DiscoveryItem.Kind
 	34, // 1: kith.v1.DiscoveryItem.cover:type_name -> kith.v1.Image
 	35, // 2: kith.v1.DiscoveryItem.join_rule:type_name -> kith.v1.JoinRule
@@ -2252,33 +2252,33 @@ var file_actors_feature_discovery_discovery_proto_depIdxs = []int32{
 	0,  // [0:20] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_discovery_discovery_proto_init() }
-func file_actors_feature_discovery_discovery_proto_init() {
-	if File_actors_feature_discovery_discovery_proto != nil {
+func init() { file_actors_feature_community_discovery_discovery_proto_init() }
+func file_actors_feature_community_discovery_discovery_proto_init() {
+	if File_actors_feature_community_discovery_discovery_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_meetups_meetups_proto_init()
-	file_actors_feature_messages_messages_proto_init()
-	file_actors_feature_people_people_proto_init()
-	file_actors_feature_posts_post_items_proto_init()
+	file_actors_feature_community_meetups_meetups_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
+	file_actors_feature_users_people_people_proto_init()
+	file_actors_feature_community_posts_post_items_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_discovery_discovery_proto_rawDesc), len(file_actors_feature_discovery_discovery_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_discovery_discovery_proto_rawDesc), len(file_actors_feature_community_discovery_discovery_proto_rawDesc)),
 			NumEnums:      2,
 			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_discovery_discovery_proto_goTypes,
-		DependencyIndexes: file_actors_feature_discovery_discovery_proto_depIdxs,
-		EnumInfos:         file_actors_feature_discovery_discovery_proto_enumTypes,
-		MessageInfos:      file_actors_feature_discovery_discovery_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_discovery_discovery_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_discovery_discovery_proto_depIdxs,
+		EnumInfos:         file_actors_feature_community_discovery_discovery_proto_enumTypes,
+		MessageInfos:      file_actors_feature_community_discovery_discovery_proto_msgTypes,
 	}.Build()
-	File_actors_feature_discovery_discovery_proto = out.File
-	file_actors_feature_discovery_discovery_proto_goTypes = nil
-	file_actors_feature_discovery_discovery_proto_depIdxs = nil
+	File_actors_feature_community_discovery_discovery_proto = out.File
+	file_actors_feature_community_discovery_discovery_proto_goTypes = nil
+	file_actors_feature_community_discovery_discovery_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/encounters/encounters.proto
+// source: actors/feature/location/encounters/encounters.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type ReportMeetingsRequest struct {
 
 func (x *ReportMeetingsRequest) Reset() {
 	*x = ReportMeetingsRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[0]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *ReportMeetingsRequest) String() string {
 func (*ReportMeetingsRequest) ProtoMessage() {}
 
 func (x *ReportMeetingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[0]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *ReportMeetingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMeetingsRequest.ProtoReflect.Descriptor instead.
 func (*ReportMeetingsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ReportMeetingsRequest) GetPart() uint32 {
@@ -81,7 +81,7 @@ type ReportMeetingsResponse struct {
 
 func (x *ReportMeetingsResponse) Reset() {
 	*x = ReportMeetingsResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[1]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -93,7 +93,7 @@ func (x *ReportMeetingsResponse) String() string {
 func (*ReportMeetingsResponse) ProtoMessage() {}
 
 func (x *ReportMeetingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[1]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -106,7 +106,7 @@ func (x *ReportMeetingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMeetingsResponse.ProtoReflect.Descriptor instead.
 func (*ReportMeetingsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{1}
 }
 
 type ListEncountersRequest struct {
@@ -118,7 +118,7 @@ type ListEncountersRequest struct {
 
 func (x *ListEncountersRequest) Reset() {
 	*x = ListEncountersRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[2]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -130,7 +130,7 @@ func (x *ListEncountersRequest) String() string {
 func (*ListEncountersRequest) ProtoMessage() {}
 
 func (x *ListEncountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[2]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -143,7 +143,7 @@ func (x *ListEncountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEncountersRequest.ProtoReflect.Descriptor instead.
 func (*ListEncountersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ListEncountersRequest) GetCursor() string {
@@ -166,7 +166,7 @@ type ListEncountersResponse struct {
 
 func (x *ListEncountersResponse) Reset() {
 	*x = ListEncountersResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[3]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -178,7 +178,7 @@ func (x *ListEncountersResponse) String() string {
 func (*ListEncountersResponse) ProtoMessage() {}
 
 func (x *ListEncountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[3]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -191,7 +191,7 @@ func (x *ListEncountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEncountersResponse.ProtoReflect.Descriptor instead.
 func (*ListEncountersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListEncountersResponse) GetOffered() bool {
@@ -234,7 +234,7 @@ type MetPerson struct {
 
 func (x *MetPerson) Reset() {
 	*x = MetPerson{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[4]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -246,7 +246,7 @@ func (x *MetPerson) String() string {
 func (*MetPerson) ProtoMessage() {}
 
 func (x *MetPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[4]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -259,7 +259,7 @@ func (x *MetPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetPerson.ProtoReflect.Descriptor instead.
 func (*MetPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *MetPerson) GetUserId() string {
@@ -299,7 +299,7 @@ type WaveRequest struct {
 
 func (x *WaveRequest) Reset() {
 	*x = WaveRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[5]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -311,7 +311,7 @@ func (x *WaveRequest) String() string {
 func (*WaveRequest) ProtoMessage() {}
 
 func (x *WaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[5]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -324,7 +324,7 @@ func (x *WaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaveRequest.ProtoReflect.Descriptor instead.
 func (*WaveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WaveRequest) GetUserId() string {
@@ -343,7 +343,7 @@ type WaveResponse struct {
 
 func (x *WaveResponse) Reset() {
 	*x = WaveResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[6]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -355,7 +355,7 @@ func (x *WaveResponse) String() string {
 func (*WaveResponse) ProtoMessage() {}
 
 func (x *WaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[6]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -368,7 +368,7 @@ func (x *WaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaveResponse.ProtoReflect.Descriptor instead.
 func (*WaveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WaveResponse) GetBoth() bool {
@@ -387,7 +387,7 @@ type ForgetEncounterRequest struct {
 
 func (x *ForgetEncounterRequest) Reset() {
 	*x = ForgetEncounterRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[7]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -399,7 +399,7 @@ func (x *ForgetEncounterRequest) String() string {
 func (*ForgetEncounterRequest) ProtoMessage() {}
 
 func (x *ForgetEncounterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[7]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -412,7 +412,7 @@ func (x *ForgetEncounterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetEncounterRequest.ProtoReflect.Descriptor instead.
 func (*ForgetEncounterRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ForgetEncounterRequest) GetUserId() string {
@@ -430,7 +430,7 @@ type ForgetEncounterResponse struct {
 
 func (x *ForgetEncounterResponse) Reset() {
 	*x = ForgetEncounterResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[8]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -442,7 +442,7 @@ func (x *ForgetEncounterResponse) String() string {
 func (*ForgetEncounterResponse) ProtoMessage() {}
 
 func (x *ForgetEncounterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[8]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -455,7 +455,7 @@ func (x *ForgetEncounterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetEncounterResponse.ProtoReflect.Descriptor instead.
 func (*ForgetEncounterResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{8}
 }
 
 type CompareWordsRequest struct {
@@ -468,7 +468,7 @@ type CompareWordsRequest struct {
 
 func (x *CompareWordsRequest) Reset() {
 	*x = CompareWordsRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[9]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -480,7 +480,7 @@ func (x *CompareWordsRequest) String() string {
 func (*CompareWordsRequest) ProtoMessage() {}
 
 func (x *CompareWordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[9]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -493,7 +493,7 @@ func (x *CompareWordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareWordsRequest.ProtoReflect.Descriptor instead.
 func (*CompareWordsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CompareWordsRequest) GetPart() uint32 {
@@ -518,7 +518,7 @@ type CompareWordsResponse struct {
 
 func (x *CompareWordsResponse) Reset() {
 	*x = CompareWordsResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[10]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -530,7 +530,7 @@ func (x *CompareWordsResponse) String() string {
 func (*CompareWordsResponse) ProtoMessage() {}
 
 func (x *CompareWordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[10]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -543,7 +543,7 @@ func (x *CompareWordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareWordsResponse.ProtoReflect.Descriptor instead.
 func (*CompareWordsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{10}
 }
 
 type RetractWordsRequest struct {
@@ -557,7 +557,7 @@ type RetractWordsRequest struct {
 
 func (x *RetractWordsRequest) Reset() {
 	*x = RetractWordsRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[11]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +569,7 @@ func (x *RetractWordsRequest) String() string {
 func (*RetractWordsRequest) ProtoMessage() {}
 
 func (x *RetractWordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[11]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +582,7 @@ func (x *RetractWordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractWordsRequest.ProtoReflect.Descriptor instead.
 func (*RetractWordsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RetractWordsRequest) GetPart() uint32 {
@@ -614,7 +614,7 @@ type RetractWordsResponse struct {
 
 func (x *RetractWordsResponse) Reset() {
 	*x = RetractWordsResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[12]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -626,7 +626,7 @@ func (x *RetractWordsResponse) String() string {
 func (*RetractWordsResponse) ProtoMessage() {}
 
 func (x *RetractWordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[12]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -639,7 +639,7 @@ func (x *RetractWordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetractWordsResponse.ProtoReflect.Descriptor instead.
 func (*RetractWordsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{12}
 }
 
 type MetRequest struct {
@@ -653,7 +653,7 @@ type MetRequest struct {
 
 func (x *MetRequest) Reset() {
 	*x = MetRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[13]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -665,7 +665,7 @@ func (x *MetRequest) String() string {
 func (*MetRequest) ProtoMessage() {}
 
 func (x *MetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[13]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,7 +678,7 @@ func (x *MetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetRequest.ProtoReflect.Descriptor instead.
 func (*MetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MetRequest) GetPart() uint32 {
@@ -710,7 +710,7 @@ type MetResponse struct {
 
 func (x *MetResponse) Reset() {
 	*x = MetResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[14]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +722,7 @@ func (x *MetResponse) String() string {
 func (*MetResponse) ProtoMessage() {}
 
 func (x *MetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[14]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +735,7 @@ func (x *MetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetResponse.ProtoReflect.Descriptor instead.
 func (*MetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{14}
 }
 
 type RevealRequest struct {
@@ -748,7 +748,7 @@ type RevealRequest struct {
 
 func (x *RevealRequest) Reset() {
 	*x = RevealRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[15]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -760,7 +760,7 @@ func (x *RevealRequest) String() string {
 func (*RevealRequest) ProtoMessage() {}
 
 func (x *RevealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[15]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -773,7 +773,7 @@ func (x *RevealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealRequest.ProtoReflect.Descriptor instead.
 func (*RevealRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RevealRequest) GetPart() uint32 {
@@ -798,7 +798,7 @@ type RevealResponse struct {
 
 func (x *RevealResponse) Reset() {
 	*x = RevealResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[16]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -810,7 +810,7 @@ func (x *RevealResponse) String() string {
 func (*RevealResponse) ProtoMessage() {}
 
 func (x *RevealResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[16]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -823,7 +823,7 @@ func (x *RevealResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealResponse.ProtoReflect.Descriptor instead.
 func (*RevealResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{16}
 }
 
 type DeleteMeetingsRequest struct {
@@ -835,7 +835,7 @@ type DeleteMeetingsRequest struct {
 
 func (x *DeleteMeetingsRequest) Reset() {
 	*x = DeleteMeetingsRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[17]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -847,7 +847,7 @@ func (x *DeleteMeetingsRequest) String() string {
 func (*DeleteMeetingsRequest) ProtoMessage() {}
 
 func (x *DeleteMeetingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[17]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -860,7 +860,7 @@ func (x *DeleteMeetingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMeetingsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteMeetingsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeleteMeetingsRequest) GetUser() uint64 {
@@ -878,7 +878,7 @@ type DeleteMeetingsResponse struct {
 
 func (x *DeleteMeetingsResponse) Reset() {
 	*x = DeleteMeetingsResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[18]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +890,7 @@ func (x *DeleteMeetingsResponse) String() string {
 func (*DeleteMeetingsResponse) ProtoMessage() {}
 
 func (x *DeleteMeetingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[18]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +903,7 @@ func (x *DeleteMeetingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMeetingsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteMeetingsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{18}
 }
 
 type MayMeetRequest struct {
@@ -916,7 +916,7 @@ type MayMeetRequest struct {
 
 func (x *MayMeetRequest) Reset() {
 	*x = MayMeetRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[19]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +928,7 @@ func (x *MayMeetRequest) String() string {
 func (*MayMeetRequest) ProtoMessage() {}
 
 func (x *MayMeetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[19]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +941,7 @@ func (x *MayMeetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayMeetRequest.ProtoReflect.Descriptor instead.
 func (*MayMeetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MayMeetRequest) GetUserId() string {
@@ -968,7 +968,7 @@ type MayMeetResponse struct {
 
 func (x *MayMeetResponse) Reset() {
 	*x = MayMeetResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[20]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -980,7 +980,7 @@ func (x *MayMeetResponse) String() string {
 func (*MayMeetResponse) ProtoMessage() {}
 
 func (x *MayMeetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[20]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -993,7 +993,7 @@ func (x *MayMeetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayMeetResponse.ProtoReflect.Descriptor instead.
 func (*MayMeetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MayMeetResponse) GetYes() bool {
@@ -1021,7 +1021,7 @@ type LinkMeetingRequest struct {
 
 func (x *LinkMeetingRequest) Reset() {
 	*x = LinkMeetingRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[21]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1033,7 +1033,7 @@ func (x *LinkMeetingRequest) String() string {
 func (*LinkMeetingRequest) ProtoMessage() {}
 
 func (x *LinkMeetingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[21]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1046,7 +1046,7 @@ func (x *LinkMeetingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkMeetingRequest.ProtoReflect.Descriptor instead.
 func (*LinkMeetingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LinkMeetingRequest) GetUser() uint64 {
@@ -1078,7 +1078,7 @@ type LinkMeetingResponse struct {
 
 func (x *LinkMeetingResponse) Reset() {
 	*x = LinkMeetingResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[22]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1090,7 @@ func (x *LinkMeetingResponse) String() string {
 func (*LinkMeetingResponse) ProtoMessage() {}
 
 func (x *LinkMeetingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[22]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1103,7 @@ func (x *LinkMeetingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkMeetingResponse.ProtoReflect.Descriptor instead.
 func (*LinkMeetingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{22}
 }
 
 type AddEncounterRequest struct {
@@ -1116,7 +1116,7 @@ type AddEncounterRequest struct {
 
 func (x *AddEncounterRequest) Reset() {
 	*x = AddEncounterRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[23]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1128,7 +1128,7 @@ func (x *AddEncounterRequest) String() string {
 func (*AddEncounterRequest) ProtoMessage() {}
 
 func (x *AddEncounterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[23]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1141,7 +1141,7 @@ func (x *AddEncounterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddEncounterRequest.ProtoReflect.Descriptor instead.
 func (*AddEncounterRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AddEncounterRequest) GetUserId() string {
@@ -1166,7 +1166,7 @@ type AddEncounterResponse struct {
 
 func (x *AddEncounterResponse) Reset() {
 	*x = AddEncounterResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[24]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1178,7 +1178,7 @@ func (x *AddEncounterResponse) String() string {
 func (*AddEncounterResponse) ProtoMessage() {}
 
 func (x *AddEncounterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[24]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1191,7 +1191,7 @@ func (x *AddEncounterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddEncounterResponse.ProtoReflect.Descriptor instead.
 func (*AddEncounterResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{24}
 }
 
 type RemoveEncounterRequest struct {
@@ -1203,7 +1203,7 @@ type RemoveEncounterRequest struct {
 
 func (x *RemoveEncounterRequest) Reset() {
 	*x = RemoveEncounterRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[25]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1215,7 +1215,7 @@ func (x *RemoveEncounterRequest) String() string {
 func (*RemoveEncounterRequest) ProtoMessage() {}
 
 func (x *RemoveEncounterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[25]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1228,7 +1228,7 @@ func (x *RemoveEncounterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEncounterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveEncounterRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RemoveEncounterRequest) GetUser() uint64 {
@@ -1246,7 +1246,7 @@ type RemoveEncounterResponse struct {
 
 func (x *RemoveEncounterResponse) Reset() {
 	*x = RemoveEncounterResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[26]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1258,7 +1258,7 @@ func (x *RemoveEncounterResponse) String() string {
 func (*RemoveEncounterResponse) ProtoMessage() {}
 
 func (x *RemoveEncounterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[26]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1271,7 +1271,7 @@ func (x *RemoveEncounterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEncounterResponse.ProtoReflect.Descriptor instead.
 func (*RemoveEncounterResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{26}
 }
 
 type ReceiveWaveRequest struct {
@@ -1283,7 +1283,7 @@ type ReceiveWaveRequest struct {
 
 func (x *ReceiveWaveRequest) Reset() {
 	*x = ReceiveWaveRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[27]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1295,7 +1295,7 @@ func (x *ReceiveWaveRequest) String() string {
 func (*ReceiveWaveRequest) ProtoMessage() {}
 
 func (x *ReceiveWaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[27]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,7 +1308,7 @@ func (x *ReceiveWaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveWaveRequest.ProtoReflect.Descriptor instead.
 func (*ReceiveWaveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReceiveWaveRequest) GetWithdrawnBy() uint64 {
@@ -1326,7 +1326,7 @@ type ReceiveWaveResponse struct {
 
 func (x *ReceiveWaveResponse) Reset() {
 	*x = ReceiveWaveResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[28]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1338,7 +1338,7 @@ func (x *ReceiveWaveResponse) String() string {
 func (*ReceiveWaveResponse) ProtoMessage() {}
 
 func (x *ReceiveWaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[28]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1351,7 +1351,7 @@ func (x *ReceiveWaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveWaveResponse.ProtoReflect.Descriptor instead.
 func (*ReceiveWaveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{28}
 }
 
 type DeleteMeetingsPageRequest struct {
@@ -1362,7 +1362,7 @@ type DeleteMeetingsPageRequest struct {
 
 func (x *DeleteMeetingsPageRequest) Reset() {
 	*x = DeleteMeetingsPageRequest{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[29]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1374,7 @@ func (x *DeleteMeetingsPageRequest) String() string {
 func (*DeleteMeetingsPageRequest) ProtoMessage() {}
 
 func (x *DeleteMeetingsPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[29]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1387,7 @@ func (x *DeleteMeetingsPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMeetingsPageRequest.ProtoReflect.Descriptor instead.
 func (*DeleteMeetingsPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{29}
 }
 
 type DeleteMeetingsPageResponse struct {
@@ -1398,7 +1398,7 @@ type DeleteMeetingsPageResponse struct {
 
 func (x *DeleteMeetingsPageResponse) Reset() {
 	*x = DeleteMeetingsPageResponse{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[30]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1410,7 @@ func (x *DeleteMeetingsPageResponse) String() string {
 func (*DeleteMeetingsPageResponse) ProtoMessage() {}
 
 func (x *DeleteMeetingsPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[30]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1423,7 @@ func (x *DeleteMeetingsPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMeetingsPageResponse.ProtoReflect.Descriptor instead.
 func (*DeleteMeetingsPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{30}
 }
 
 // EncountersChanged is sent to the user's devices when the result of Encounters.List changes. It is not
@@ -1437,7 +1437,7 @@ type EncountersChanged struct {
 
 func (x *EncountersChanged) Reset() {
 	*x = EncountersChanged{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[31]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1449,7 @@ func (x *EncountersChanged) String() string {
 func (*EncountersChanged) ProtoMessage() {}
 
 func (x *EncountersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[31]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1462,7 @@ func (x *EncountersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncountersChanged.ProtoReflect.Descriptor instead.
 func (*EncountersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{31}
 }
 
 // ReportedWords stores the tokens that the user's phones reported for one six-hour period.
@@ -1477,7 +1477,7 @@ type ReportedWords struct {
 
 func (x *ReportedWords) Reset() {
 	*x = ReportedWords{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[32]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1489,7 @@ func (x *ReportedWords) String() string {
 func (*ReportedWords) ProtoMessage() {}
 
 func (x *ReportedWords) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[32]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1502,7 @@ func (x *ReportedWords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportedWords.ProtoReflect.Descriptor instead.
 func (*ReportedWords) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReportedWords) GetUntil() int64 {
@@ -1536,7 +1536,7 @@ type WaitingWord struct {
 
 func (x *WaitingWord) Reset() {
 	*x = WaitingWord{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[33]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1548,7 @@ func (x *WaitingWord) String() string {
 func (*WaitingWord) ProtoMessage() {}
 
 func (x *WaitingWord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[33]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1561,7 @@ func (x *WaitingWord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingWord.ProtoReflect.Descriptor instead.
 func (*WaitingWord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *WaitingWord) GetUserId() string {
@@ -1584,7 +1584,7 @@ type Meeting struct {
 
 func (x *Meeting) Reset() {
 	*x = Meeting{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[34]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1596,7 +1596,7 @@ func (x *Meeting) String() string {
 func (*Meeting) ProtoMessage() {}
 
 func (x *Meeting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[34]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1609,7 @@ func (x *Meeting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meeting.ProtoReflect.Descriptor instead.
 func (*Meeting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Meeting) GetAt() int64 {
@@ -1644,7 +1644,7 @@ type MeetingLink struct {
 
 func (x *MeetingLink) Reset() {
 	*x = MeetingLink{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[35]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1656,7 +1656,7 @@ func (x *MeetingLink) String() string {
 func (*MeetingLink) ProtoMessage() {}
 
 func (x *MeetingLink) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[35]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1669,7 +1669,7 @@ func (x *MeetingLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetingLink.ProtoReflect.Descriptor instead.
 func (*MeetingLink) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *MeetingLink) GetAt() int64 {
@@ -1692,7 +1692,7 @@ type Encounter struct {
 
 func (x *Encounter) Reset() {
 	*x = Encounter{}
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[36]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1704,7 +1704,7 @@ func (x *Encounter) String() string {
 func (*Encounter) ProtoMessage() {}
 
 func (x *Encounter) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[36]
+	mi := &file_actors_feature_location_encounters_encounters_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1717,7 +1717,7 @@ func (x *Encounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encounter.ProtoReflect.Descriptor instead.
 func (*Encounter) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_location_encounters_encounters_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Encounter) GetUserId() string {
@@ -1748,11 +1748,11 @@ func (x *Encounter) GetWavedAtMe() bool {
 	return false
 }
 
-var File_actors_feature_encounters_encounters_proto protoreflect.FileDescriptor
+var File_actors_feature_location_encounters_encounters_proto protoreflect.FileDescriptor
 
-const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
+const file_actors_feature_location_encounters_encounters_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/encounters/encounters.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"A\n" +
+	"3actors/feature/location/encounters/encounters.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"A\n" +
 	"\x15ReportMeetingsRequest\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\"\x18\n" +
@@ -1869,19 +1869,19 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"DeletePage\x12\".kith.v1.DeleteMeetingsPageRequest\x1a#.kith.v1.DeleteMeetingsPageResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_encounters_encounters_proto_rawDescOnce sync.Once
-	file_actors_feature_encounters_encounters_proto_rawDescData []byte
+	file_actors_feature_location_encounters_encounters_proto_rawDescOnce sync.Once
+	file_actors_feature_location_encounters_encounters_proto_rawDescData []byte
 )
 
-func file_actors_feature_encounters_encounters_proto_rawDescGZIP() []byte {
-	file_actors_feature_encounters_encounters_proto_rawDescOnce.Do(func() {
-		file_actors_feature_encounters_encounters_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_encounters_encounters_proto_rawDesc), len(file_actors_feature_encounters_encounters_proto_rawDesc)))
+func file_actors_feature_location_encounters_encounters_proto_rawDescGZIP() []byte {
+	file_actors_feature_location_encounters_encounters_proto_rawDescOnce.Do(func() {
+		file_actors_feature_location_encounters_encounters_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_location_encounters_encounters_proto_rawDesc), len(file_actors_feature_location_encounters_encounters_proto_rawDesc)))
 	})
-	return file_actors_feature_encounters_encounters_proto_rawDescData
+	return file_actors_feature_location_encounters_encounters_proto_rawDescData
 }
 
-var file_actors_feature_encounters_encounters_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
-var file_actors_feature_encounters_encounters_proto_goTypes = []any{
+var file_actors_feature_location_encounters_encounters_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_actors_feature_location_encounters_encounters_proto_goTypes = []any{
 	(*ReportMeetingsRequest)(nil),      // 0: kith.v1.ReportMeetingsRequest
 	(*ReportMeetingsResponse)(nil),     // 1: kith.v1.ReportMeetingsResponse
 	(*ListEncountersRequest)(nil),      // 2: kith.v1.ListEncountersRequest
@@ -1920,7 +1920,7 @@ var file_actors_feature_encounters_encounters_proto_goTypes = []any{
 	(*MeetingLink)(nil),                // 35: kith.v1.MeetingLink
 	(*Encounter)(nil),                  // 36: kith.v1.Encounter
 }
-var file_actors_feature_encounters_encounters_proto_depIdxs = []int32{
+var file_actors_feature_location_encounters_encounters_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListEncountersResponse.people:type_name -> kith.v1.MetPerson
 	0,  // 1: kith.v1.Encounters.Report:input_type -> kith.v1.ReportMeetingsRequest
 	2,  // 2: kith.v1.Encounters.List:input_type -> kith.v1.ListEncountersRequest
@@ -1959,9 +1959,9 @@ var file_actors_feature_encounters_encounters_proto_depIdxs = []int32{
 	0,  // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_encounters_encounters_proto_init() }
-func file_actors_feature_encounters_encounters_proto_init() {
-	if File_actors_feature_encounters_encounters_proto != nil {
+func init() { file_actors_feature_location_encounters_encounters_proto_init() }
+func file_actors_feature_location_encounters_encounters_proto_init() {
+	if File_actors_feature_location_encounters_encounters_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1969,17 +1969,17 @@ func file_actors_feature_encounters_encounters_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_encounters_encounters_proto_rawDesc), len(file_actors_feature_encounters_encounters_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_location_encounters_encounters_proto_rawDesc), len(file_actors_feature_location_encounters_encounters_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_encounters_encounters_proto_goTypes,
-		DependencyIndexes: file_actors_feature_encounters_encounters_proto_depIdxs,
-		MessageInfos:      file_actors_feature_encounters_encounters_proto_msgTypes,
+		GoTypes:           file_actors_feature_location_encounters_encounters_proto_goTypes,
+		DependencyIndexes: file_actors_feature_location_encounters_encounters_proto_depIdxs,
+		MessageInfos:      file_actors_feature_location_encounters_encounters_proto_msgTypes,
 	}.Build()
-	File_actors_feature_encounters_encounters_proto = out.File
-	file_actors_feature_encounters_encounters_proto_goTypes = nil
-	file_actors_feature_encounters_encounters_proto_depIdxs = nil
+	File_actors_feature_location_encounters_encounters_proto = out.File
+	file_actors_feature_location_encounters_encounters_proto_goTypes = nil
+	file_actors_feature_location_encounters_encounters_proto_depIdxs = nil
 }

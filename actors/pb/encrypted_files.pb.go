@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/files/encrypted_files.proto
+// source: actors/feature/messaging/files/encrypted_files.proto
 
 package pb
 
@@ -30,7 +30,7 @@ type BeginEncryptedFileRequest struct {
 
 func (x *BeginEncryptedFileRequest) Reset() {
 	*x = BeginEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -42,7 +42,7 @@ func (x *BeginEncryptedFileRequest) String() string {
 func (*BeginEncryptedFileRequest) ProtoMessage() {}
 
 func (x *BeginEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,7 +55,7 @@ func (x *BeginEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*BeginEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *BeginEncryptedFileRequest) GetBytes() uint64 {
@@ -76,7 +76,7 @@ type BeginEncryptedFileResponse struct {
 
 func (x *BeginEncryptedFileResponse) Reset() {
 	*x = BeginEncryptedFileResponse{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -88,7 +88,7 @@ func (x *BeginEncryptedFileResponse) String() string {
 func (*BeginEncryptedFileResponse) ProtoMessage() {}
 
 func (x *BeginEncryptedFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -101,7 +101,7 @@ func (x *BeginEncryptedFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginEncryptedFileResponse.ProtoReflect.Descriptor instead.
 func (*BeginEncryptedFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *BeginEncryptedFileResponse) GetId() string {
@@ -135,7 +135,7 @@ type DeleteEncryptedFileRequest struct {
 
 func (x *DeleteEncryptedFileRequest) Reset() {
 	*x = DeleteEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -147,7 +147,7 @@ func (x *DeleteEncryptedFileRequest) String() string {
 func (*DeleteEncryptedFileRequest) ProtoMessage() {}
 
 func (x *DeleteEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -160,7 +160,7 @@ func (x *DeleteEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*DeleteEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *DeleteEncryptedFileRequest) GetId() string {
@@ -185,7 +185,7 @@ type DeleteEncryptedFileResponse struct {
 
 func (x *DeleteEncryptedFileResponse) Reset() {
 	*x = DeleteEncryptedFileResponse{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -197,7 +197,7 @@ func (x *DeleteEncryptedFileResponse) String() string {
 func (*DeleteEncryptedFileResponse) ProtoMessage() {}
 
 func (x *DeleteEncryptedFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -210,7 +210,7 @@ func (x *DeleteEncryptedFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteEncryptedFileResponse.ProtoReflect.Descriptor instead.
 func (*DeleteEncryptedFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{3}
 }
 
 type AdmitEncryptedFileRequest struct {
@@ -224,7 +224,7 @@ type AdmitEncryptedFileRequest struct {
 
 func (x *AdmitEncryptedFileRequest) Reset() {
 	*x = AdmitEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -236,7 +236,7 @@ func (x *AdmitEncryptedFileRequest) String() string {
 func (*AdmitEncryptedFileRequest) ProtoMessage() {}
 
 func (x *AdmitEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -249,7 +249,7 @@ func (x *AdmitEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*AdmitEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AdmitEncryptedFileRequest) GetId() string {
@@ -282,7 +282,7 @@ type ReleaseEncryptedFileRequest struct {
 
 func (x *ReleaseEncryptedFileRequest) Reset() {
 	*x = ReleaseEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -294,7 +294,7 @@ func (x *ReleaseEncryptedFileRequest) String() string {
 func (*ReleaseEncryptedFileRequest) ProtoMessage() {}
 
 func (x *ReleaseEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -307,7 +307,7 @@ func (x *ReleaseEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReleaseEncryptedFileRequest) GetId() string {
@@ -331,7 +331,7 @@ type CreateEncryptedFileRequest struct {
 
 func (x *CreateEncryptedFileRequest) Reset() {
 	*x = CreateEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -343,7 +343,7 @@ func (x *CreateEncryptedFileRequest) String() string {
 func (*CreateEncryptedFileRequest) ProtoMessage() {}
 
 func (x *CreateEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -356,7 +356,7 @@ func (x *CreateEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*CreateEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CreateEncryptedFileRequest) GetShard() string {
@@ -403,7 +403,7 @@ type CreateEncryptedFileResponse struct {
 
 func (x *CreateEncryptedFileResponse) Reset() {
 	*x = CreateEncryptedFileResponse{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -415,7 +415,7 @@ func (x *CreateEncryptedFileResponse) String() string {
 func (*CreateEncryptedFileResponse) ProtoMessage() {}
 
 func (x *CreateEncryptedFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -428,7 +428,7 @@ func (x *CreateEncryptedFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateEncryptedFileResponse.ProtoReflect.Descriptor instead.
 func (*CreateEncryptedFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateEncryptedFileResponse) GetExpiresAt() int64 {
@@ -448,7 +448,7 @@ type EncryptedUploadRequest struct {
 
 func (x *EncryptedUploadRequest) Reset() {
 	*x = EncryptedUploadRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +460,7 @@ func (x *EncryptedUploadRequest) String() string {
 func (*EncryptedUploadRequest) ProtoMessage() {}
 
 func (x *EncryptedUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +473,7 @@ func (x *EncryptedUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncryptedUploadRequest.ProtoReflect.Descriptor instead.
 func (*EncryptedUploadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EncryptedUploadRequest) GetShard() string {
@@ -503,7 +503,7 @@ type EncryptedFileProgressRequest struct {
 
 func (x *EncryptedFileProgressRequest) Reset() {
 	*x = EncryptedFileProgressRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -515,7 +515,7 @@ func (x *EncryptedFileProgressRequest) String() string {
 func (*EncryptedFileProgressRequest) ProtoMessage() {}
 
 func (x *EncryptedFileProgressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -528,7 +528,7 @@ func (x *EncryptedFileProgressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncryptedFileProgressRequest.ProtoReflect.Descriptor instead.
 func (*EncryptedFileProgressRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *EncryptedFileProgressRequest) GetShard() string {
@@ -578,7 +578,7 @@ type FinishEncryptedFileRequest struct {
 
 func (x *FinishEncryptedFileRequest) Reset() {
 	*x = FinishEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -590,7 +590,7 @@ func (x *FinishEncryptedFileRequest) String() string {
 func (*FinishEncryptedFileRequest) ProtoMessage() {}
 
 func (x *FinishEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -603,7 +603,7 @@ func (x *FinishEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*FinishEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FinishEncryptedFileRequest) GetShard() string {
@@ -644,7 +644,7 @@ type CancelEncryptedUploadRequest struct {
 
 func (x *CancelEncryptedUploadRequest) Reset() {
 	*x = CancelEncryptedUploadRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -656,7 +656,7 @@ func (x *CancelEncryptedUploadRequest) String() string {
 func (*CancelEncryptedUploadRequest) ProtoMessage() {}
 
 func (x *CancelEncryptedUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -669,7 +669,7 @@ func (x *CancelEncryptedUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelEncryptedUploadRequest.ProtoReflect.Descriptor instead.
 func (*CancelEncryptedUploadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CancelEncryptedUploadRequest) GetShard() string {
@@ -696,7 +696,7 @@ type LocateEncryptedFileRequest struct {
 
 func (x *LocateEncryptedFileRequest) Reset() {
 	*x = LocateEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +708,7 @@ func (x *LocateEncryptedFileRequest) String() string {
 func (*LocateEncryptedFileRequest) ProtoMessage() {}
 
 func (x *LocateEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +721,7 @@ func (x *LocateEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LocateEncryptedFileRequest) GetShard() string {
@@ -750,7 +750,7 @@ type RemoveEncryptedFileRequest struct {
 
 func (x *RemoveEncryptedFileRequest) Reset() {
 	*x = RemoveEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -762,7 +762,7 @@ func (x *RemoveEncryptedFileRequest) String() string {
 func (*RemoveEncryptedFileRequest) ProtoMessage() {}
 
 func (x *RemoveEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -775,7 +775,7 @@ func (x *RemoveEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*RemoveEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveEncryptedFileRequest) GetShard() string {
@@ -815,7 +815,7 @@ type ReviewEncryptedFilesRequest struct {
 
 func (x *ReviewEncryptedFilesRequest) Reset() {
 	*x = ReviewEncryptedFilesRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +827,7 @@ func (x *ReviewEncryptedFilesRequest) String() string {
 func (*ReviewEncryptedFilesRequest) ProtoMessage() {}
 
 func (x *ReviewEncryptedFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +840,7 @@ func (x *ReviewEncryptedFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewEncryptedFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReviewEncryptedFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReviewEncryptedFilesRequest) GetAfter() string {
@@ -859,7 +859,7 @@ type ExpireEncryptedFileRequest struct {
 
 func (x *ExpireEncryptedFileRequest) Reset() {
 	*x = ExpireEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -871,7 +871,7 @@ func (x *ExpireEncryptedFileRequest) String() string {
 func (*ExpireEncryptedFileRequest) ProtoMessage() {}
 
 func (x *ExpireEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -884,7 +884,7 @@ func (x *ExpireEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*ExpireEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ExpireEncryptedFileRequest) GetId() string {
@@ -916,7 +916,7 @@ type EncryptedFile struct {
 
 func (x *EncryptedFile) Reset() {
 	*x = EncryptedFile{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +928,7 @@ func (x *EncryptedFile) String() string {
 func (*EncryptedFile) ProtoMessage() {}
 
 func (x *EncryptedFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +941,7 @@ func (x *EncryptedFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncryptedFile.ProtoReflect.Descriptor instead.
 func (*EncryptedFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *EncryptedFile) GetBytes() uint64 {
@@ -1038,7 +1038,7 @@ type OwnEncryptedFile struct {
 
 func (x *OwnEncryptedFile) Reset() {
 	*x = OwnEncryptedFile{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1050,7 @@ func (x *OwnEncryptedFile) String() string {
 func (*OwnEncryptedFile) ProtoMessage() {}
 
 func (x *OwnEncryptedFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_files_encrypted_files_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1063,7 @@ func (x *OwnEncryptedFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnEncryptedFile.ProtoReflect.Descriptor instead.
 func (*OwnEncryptedFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OwnEncryptedFile) GetBytes() uint64 {
@@ -1073,11 +1073,11 @@ func (x *OwnEncryptedFile) GetBytes() uint64 {
 	return 0
 }
 
-var File_actors_feature_files_encrypted_files_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_files_encrypted_files_proto protoreflect.FileDescriptor
 
-const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
+const file_actors_feature_messaging_files_encrypted_files_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/files/encrypted_files.proto\x12\akith.v1\x1a actors/feature/files/files.proto\x1a\x17actors/pb/options.proto\"1\n" +
+	"4actors/feature/messaging/files/encrypted_files.proto\x12\akith.v1\x1a*actors/feature/messaging/files/files.proto\x1a\x17actors/pb/options.proto\"1\n" +
 	"\x19BeginEncryptedFileRequest\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\"n\n" +
 	"\x1aBeginEncryptedFileResponse\x12\x0e\n" +
@@ -1171,19 +1171,19 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"\x15encrypted attachments\x1a+зашифрованные вложения\"\f加密附件Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_files_encrypted_files_proto_rawDescOnce sync.Once
-	file_actors_feature_files_encrypted_files_proto_rawDescData []byte
+	file_actors_feature_messaging_files_encrypted_files_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_files_encrypted_files_proto_rawDescData []byte
 )
 
-func file_actors_feature_files_encrypted_files_proto_rawDescGZIP() []byte {
-	file_actors_feature_files_encrypted_files_proto_rawDescOnce.Do(func() {
-		file_actors_feature_files_encrypted_files_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_files_encrypted_files_proto_rawDesc), len(file_actors_feature_files_encrypted_files_proto_rawDesc)))
+func file_actors_feature_messaging_files_encrypted_files_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_files_encrypted_files_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_files_encrypted_files_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_files_encrypted_files_proto_rawDesc), len(file_actors_feature_messaging_files_encrypted_files_proto_rawDesc)))
 	})
-	return file_actors_feature_files_encrypted_files_proto_rawDescData
+	return file_actors_feature_messaging_files_encrypted_files_proto_rawDescData
 }
 
-var file_actors_feature_files_encrypted_files_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
-var file_actors_feature_files_encrypted_files_proto_goTypes = []any{
+var file_actors_feature_messaging_files_encrypted_files_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_actors_feature_messaging_files_encrypted_files_proto_goTypes = []any{
 	(*BeginEncryptedFileRequest)(nil),    // 0: kith.v1.BeginEncryptedFileRequest
 	(*BeginEncryptedFileResponse)(nil),   // 1: kith.v1.BeginEncryptedFileResponse
 	(*DeleteEncryptedFileRequest)(nil),   // 2: kith.v1.DeleteEncryptedFileRequest
@@ -1209,7 +1209,7 @@ var file_actors_feature_files_encrypted_files_proto_goTypes = []any{
 	(*ReviewFilesResponse)(nil),          // 22: kith.v1.ReviewFilesResponse
 	(*ExpireFileResponse)(nil),           // 23: kith.v1.ExpireFileResponse
 }
-var file_actors_feature_files_encrypted_files_proto_depIdxs = []int32{
+var file_actors_feature_messaging_files_encrypted_files_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.EncryptedFiles.Begin:input_type -> kith.v1.BeginEncryptedFileRequest
 	2,  // 1: kith.v1.EncryptedFiles.Delete:input_type -> kith.v1.DeleteEncryptedFileRequest
 	4,  // 2: kith.v1.EncryptedFiles.Admit:input_type -> kith.v1.AdmitEncryptedFileRequest
@@ -1243,28 +1243,28 @@ var file_actors_feature_files_encrypted_files_proto_depIdxs = []int32{
 	0,  // [0:0] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_files_encrypted_files_proto_init() }
-func file_actors_feature_files_encrypted_files_proto_init() {
-	if File_actors_feature_files_encrypted_files_proto != nil {
+func init() { file_actors_feature_messaging_files_encrypted_files_proto_init() }
+func file_actors_feature_messaging_files_encrypted_files_proto_init() {
+	if File_actors_feature_messaging_files_encrypted_files_proto != nil {
 		return
 	}
-	file_actors_feature_files_files_proto_init()
+	file_actors_feature_messaging_files_files_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_encrypted_files_proto_rawDesc), len(file_actors_feature_files_encrypted_files_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_files_encrypted_files_proto_rawDesc), len(file_actors_feature_messaging_files_encrypted_files_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_files_encrypted_files_proto_goTypes,
-		DependencyIndexes: file_actors_feature_files_encrypted_files_proto_depIdxs,
-		MessageInfos:      file_actors_feature_files_encrypted_files_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_files_encrypted_files_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_files_encrypted_files_proto_depIdxs,
+		MessageInfos:      file_actors_feature_messaging_files_encrypted_files_proto_msgTypes,
 	}.Build()
-	File_actors_feature_files_encrypted_files_proto = out.File
-	file_actors_feature_files_encrypted_files_proto_goTypes = nil
-	file_actors_feature_files_encrypted_files_proto_depIdxs = nil
+	File_actors_feature_messaging_files_encrypted_files_proto = out.File
+	file_actors_feature_messaging_files_encrypted_files_proto_goTypes = nil
+	file_actors_feature_messaging_files_encrypted_files_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/encryption/encryption.proto
+// source: actors/feature/e2ee/encryption/encryption.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type RosterRequest struct {
 
 func (x *RosterRequest) Reset() {
 	*x = RosterRequest{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[0]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *RosterRequest) String() string {
 func (*RosterRequest) ProtoMessage() {}
 
 func (x *RosterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[0]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *RosterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterRequest.ProtoReflect.Descriptor instead.
 func (*RosterRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *RosterRequest) GetConversationId() uint64 {
@@ -92,7 +92,7 @@ type RosterResponse struct {
 
 func (x *RosterResponse) Reset() {
 	*x = RosterResponse{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[1]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -104,7 +104,7 @@ func (x *RosterResponse) String() string {
 func (*RosterResponse) ProtoMessage() {}
 
 func (x *RosterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[1]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -117,7 +117,7 @@ func (x *RosterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterResponse.ProtoReflect.Descriptor instead.
 func (*RosterResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *RosterResponse) GetVersion() uint32 {
@@ -166,7 +166,7 @@ type AckEncryptedRequest struct {
 
 func (x *AckEncryptedRequest) Reset() {
 	*x = AckEncryptedRequest{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[2]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -178,7 +178,7 @@ func (x *AckEncryptedRequest) String() string {
 func (*AckEncryptedRequest) ProtoMessage() {}
 
 func (x *AckEncryptedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[2]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -191,7 +191,7 @@ func (x *AckEncryptedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AckEncryptedRequest.ProtoReflect.Descriptor instead.
 func (*AckEncryptedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *AckEncryptedRequest) GetConversationId() uint64 {
@@ -223,7 +223,7 @@ type AckEncryptedResponse struct {
 
 func (x *AckEncryptedResponse) Reset() {
 	*x = AckEncryptedResponse{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[3]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -235,7 +235,7 @@ func (x *AckEncryptedResponse) String() string {
 func (*AckEncryptedResponse) ProtoMessage() {}
 
 func (x *AckEncryptedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[3]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -248,7 +248,7 @@ func (x *AckEncryptedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AckEncryptedResponse.ProtoReflect.Descriptor instead.
 func (*AckEncryptedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{3}
 }
 
 type VerifyCommitmentRequest struct {
@@ -263,7 +263,7 @@ type VerifyCommitmentRequest struct {
 
 func (x *VerifyCommitmentRequest) Reset() {
 	*x = VerifyCommitmentRequest{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[4]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -275,7 +275,7 @@ func (x *VerifyCommitmentRequest) String() string {
 func (*VerifyCommitmentRequest) ProtoMessage() {}
 
 func (x *VerifyCommitmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[4]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -288,7 +288,7 @@ func (x *VerifyCommitmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyCommitmentRequest.ProtoReflect.Descriptor instead.
 func (*VerifyCommitmentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *VerifyCommitmentRequest) GetConversationId() uint64 {
@@ -329,7 +329,7 @@ type VerifyCommitmentResponse struct {
 
 func (x *VerifyCommitmentResponse) Reset() {
 	*x = VerifyCommitmentResponse{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[5]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -341,7 +341,7 @@ func (x *VerifyCommitmentResponse) String() string {
 func (*VerifyCommitmentResponse) ProtoMessage() {}
 
 func (x *VerifyCommitmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[5]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -354,7 +354,7 @@ func (x *VerifyCommitmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyCommitmentResponse.ProtoReflect.Descriptor instead.
 func (*VerifyCommitmentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *VerifyCommitmentResponse) GetUserId() string {
@@ -380,7 +380,7 @@ type KeyRecipientsRequest struct {
 
 func (x *KeyRecipientsRequest) Reset() {
 	*x = KeyRecipientsRequest{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[6]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -392,7 +392,7 @@ func (x *KeyRecipientsRequest) String() string {
 func (*KeyRecipientsRequest) ProtoMessage() {}
 
 func (x *KeyRecipientsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[6]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -405,7 +405,7 @@ func (x *KeyRecipientsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRecipientsRequest.ProtoReflect.Descriptor instead.
 func (*KeyRecipientsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *KeyRecipientsRequest) GetConversationId() uint64 {
@@ -424,7 +424,7 @@ type KeyRecipientsResponse struct {
 
 func (x *KeyRecipientsResponse) Reset() {
 	*x = KeyRecipientsResponse{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[7]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -436,7 +436,7 @@ func (x *KeyRecipientsResponse) String() string {
 func (*KeyRecipientsResponse) ProtoMessage() {}
 
 func (x *KeyRecipientsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[7]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -449,7 +449,7 @@ func (x *KeyRecipientsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRecipientsResponse.ProtoReflect.Descriptor instead.
 func (*KeyRecipientsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *KeyRecipientsResponse) GetUserIds() []string {
@@ -469,7 +469,7 @@ type SetAddressesRequest struct {
 
 func (x *SetAddressesRequest) Reset() {
 	*x = SetAddressesRequest{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[8]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -481,7 +481,7 @@ func (x *SetAddressesRequest) String() string {
 func (*SetAddressesRequest) ProtoMessage() {}
 
 func (x *SetAddressesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[8]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -494,7 +494,7 @@ func (x *SetAddressesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddressesRequest.ProtoReflect.Descriptor instead.
 func (*SetAddressesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetAddressesRequest) GetUserId() string {
@@ -519,7 +519,7 @@ type SetAddressesResponse struct {
 
 func (x *SetAddressesResponse) Reset() {
 	*x = SetAddressesResponse{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[9]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -531,7 +531,7 @@ func (x *SetAddressesResponse) String() string {
 func (*SetAddressesResponse) ProtoMessage() {}
 
 func (x *SetAddressesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[9]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -544,7 +544,7 @@ func (x *SetAddressesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddressesResponse.ProtoReflect.Descriptor instead.
 func (*SetAddressesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{9}
 }
 
 type EraseCiphertextRequest struct {
@@ -555,7 +555,7 @@ type EraseCiphertextRequest struct {
 
 func (x *EraseCiphertextRequest) Reset() {
 	*x = EraseCiphertextRequest{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[10]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +567,7 @@ func (x *EraseCiphertextRequest) String() string {
 func (*EraseCiphertextRequest) ProtoMessage() {}
 
 func (x *EraseCiphertextRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[10]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +580,7 @@ func (x *EraseCiphertextRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCiphertextRequest.ProtoReflect.Descriptor instead.
 func (*EraseCiphertextRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{10}
 }
 
 type EraseCiphertextResponse struct {
@@ -591,7 +591,7 @@ type EraseCiphertextResponse struct {
 
 func (x *EraseCiphertextResponse) Reset() {
 	*x = EraseCiphertextResponse{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[11]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -603,7 +603,7 @@ func (x *EraseCiphertextResponse) String() string {
 func (*EraseCiphertextResponse) ProtoMessage() {}
 
 func (x *EraseCiphertextResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[11]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -616,7 +616,7 @@ func (x *EraseCiphertextResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCiphertextResponse.ProtoReflect.Descriptor instead.
 func (*EraseCiphertextResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{11}
 }
 
 // RosterChanged is sent to the members of an encrypted conversation when a member's addresses change.
@@ -629,7 +629,7 @@ type RosterChanged struct {
 
 func (x *RosterChanged) Reset() {
 	*x = RosterChanged{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[12]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -641,7 +641,7 @@ func (x *RosterChanged) String() string {
 func (*RosterChanged) ProtoMessage() {}
 
 func (x *RosterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[12]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +654,7 @@ func (x *RosterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterChanged.ProtoReflect.Descriptor instead.
 func (*RosterChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{12}
 }
 
 // CiphertextState records how much of an encrypted conversation the server has erased.
@@ -669,7 +669,7 @@ type CiphertextState struct {
 
 func (x *CiphertextState) Reset() {
 	*x = CiphertextState{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[13]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -681,7 +681,7 @@ func (x *CiphertextState) String() string {
 func (*CiphertextState) ProtoMessage() {}
 
 func (x *CiphertextState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[13]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -694,7 +694,7 @@ func (x *CiphertextState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CiphertextState.ProtoReflect.Descriptor instead.
 func (*CiphertextState) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CiphertextState) GetErasedThrough() uint64 {
@@ -729,7 +729,7 @@ type DeliveryState struct {
 
 func (x *DeliveryState) Reset() {
 	*x = DeliveryState{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[14]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -741,7 +741,7 @@ func (x *DeliveryState) String() string {
 func (*DeliveryState) ProtoMessage() {}
 
 func (x *DeliveryState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[14]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -754,7 +754,7 @@ func (x *DeliveryState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryState.ProtoReflect.Descriptor instead.
 func (*DeliveryState) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeliveryState) GetDevices() []*DeliveryState_Device {
@@ -782,7 +782,7 @@ type DeliveryState_Device struct {
 
 func (x *DeliveryState_Device) Reset() {
 	*x = DeliveryState_Device{}
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[15]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +794,7 @@ func (x *DeliveryState_Device) String() string {
 func (*DeliveryState_Device) ProtoMessage() {}
 
 func (x *DeliveryState_Device) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_encryption_encryption_proto_msgTypes[15]
+	mi := &file_actors_feature_e2ee_encryption_encryption_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +807,7 @@ func (x *DeliveryState_Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryState_Device.ProtoReflect.Descriptor instead.
 func (*DeliveryState_Device) Descriptor() ([]byte, []int) {
-	return file_actors_feature_encryption_encryption_proto_rawDescGZIP(), []int{14, 0}
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP(), []int{14, 0}
 }
 
 func (x *DeliveryState_Device) GetAddress() string {
@@ -831,11 +831,11 @@ func (x *DeliveryState_Device) GetAcked() uint64 {
 	return 0
 }
 
-var File_actors_feature_encryption_encryption_proto protoreflect.FileDescriptor
+var File_actors_feature_e2ee_encryption_encryption_proto protoreflect.FileDescriptor
 
-const file_actors_feature_encryption_encryption_proto_rawDesc = "" +
+const file_actors_feature_e2ee_encryption_encryption_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/encryption/encryption.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"R\n" +
+	"/actors/feature/e2ee/encryption/encryption.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"R\n" +
 	"\rRosterRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\"\xa4\x01\n" +
@@ -895,19 +895,19 @@ const file_actors_feature_encryption_encryption_proto_rawDesc = "" +
 	"\tencrypted\x12\x14end-to-end encrypted\x1a%сквозное шифрование\"\x0f端到端加密Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_encryption_encryption_proto_rawDescOnce sync.Once
-	file_actors_feature_encryption_encryption_proto_rawDescData []byte
+	file_actors_feature_e2ee_encryption_encryption_proto_rawDescOnce sync.Once
+	file_actors_feature_e2ee_encryption_encryption_proto_rawDescData []byte
 )
 
-func file_actors_feature_encryption_encryption_proto_rawDescGZIP() []byte {
-	file_actors_feature_encryption_encryption_proto_rawDescOnce.Do(func() {
-		file_actors_feature_encryption_encryption_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_encryption_encryption_proto_rawDesc), len(file_actors_feature_encryption_encryption_proto_rawDesc)))
+func file_actors_feature_e2ee_encryption_encryption_proto_rawDescGZIP() []byte {
+	file_actors_feature_e2ee_encryption_encryption_proto_rawDescOnce.Do(func() {
+		file_actors_feature_e2ee_encryption_encryption_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_e2ee_encryption_encryption_proto_rawDesc), len(file_actors_feature_e2ee_encryption_encryption_proto_rawDesc)))
 	})
-	return file_actors_feature_encryption_encryption_proto_rawDescData
+	return file_actors_feature_e2ee_encryption_encryption_proto_rawDescData
 }
 
-var file_actors_feature_encryption_encryption_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
-var file_actors_feature_encryption_encryption_proto_goTypes = []any{
+var file_actors_feature_e2ee_encryption_encryption_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_actors_feature_e2ee_encryption_encryption_proto_goTypes = []any{
 	(*RosterRequest)(nil),            // 0: kith.v1.RosterRequest
 	(*RosterResponse)(nil),           // 1: kith.v1.RosterResponse
 	(*AckEncryptedRequest)(nil),      // 2: kith.v1.AckEncryptedRequest
@@ -925,7 +925,7 @@ var file_actors_feature_encryption_encryption_proto_goTypes = []any{
 	(*DeliveryState)(nil),            // 14: kith.v1.DeliveryState
 	(*DeliveryState_Device)(nil),     // 15: kith.v1.DeliveryState.Device
 }
-var file_actors_feature_encryption_encryption_proto_depIdxs = []int32{
+var file_actors_feature_e2ee_encryption_encryption_proto_depIdxs = []int32{
 	15, // 0: kith.v1.DeliveryState.devices:type_name -> kith.v1.DeliveryState.Device
 	0,  // 1: kith.v1.Encryption.Roster:input_type -> kith.v1.RosterRequest
 	2,  // 2: kith.v1.Encryption.Ack:input_type -> kith.v1.AckEncryptedRequest
@@ -946,9 +946,9 @@ var file_actors_feature_encryption_encryption_proto_depIdxs = []int32{
 	0,  // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_encryption_encryption_proto_init() }
-func file_actors_feature_encryption_encryption_proto_init() {
-	if File_actors_feature_encryption_encryption_proto != nil {
+func init() { file_actors_feature_e2ee_encryption_encryption_proto_init() }
+func file_actors_feature_e2ee_encryption_encryption_proto_init() {
+	if File_actors_feature_e2ee_encryption_encryption_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -956,17 +956,17 @@ func file_actors_feature_encryption_encryption_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_encryption_encryption_proto_rawDesc), len(file_actors_feature_encryption_encryption_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_e2ee_encryption_encryption_proto_rawDesc), len(file_actors_feature_e2ee_encryption_encryption_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_encryption_encryption_proto_goTypes,
-		DependencyIndexes: file_actors_feature_encryption_encryption_proto_depIdxs,
-		MessageInfos:      file_actors_feature_encryption_encryption_proto_msgTypes,
+		GoTypes:           file_actors_feature_e2ee_encryption_encryption_proto_goTypes,
+		DependencyIndexes: file_actors_feature_e2ee_encryption_encryption_proto_depIdxs,
+		MessageInfos:      file_actors_feature_e2ee_encryption_encryption_proto_msgTypes,
 	}.Build()
-	File_actors_feature_encryption_encryption_proto = out.File
-	file_actors_feature_encryption_encryption_proto_goTypes = nil
-	file_actors_feature_encryption_encryption_proto_depIdxs = nil
+	File_actors_feature_e2ee_encryption_encryption_proto = out.File
+	file_actors_feature_e2ee_encryption_encryption_proto_goTypes = nil
+	file_actors_feature_e2ee_encryption_encryption_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/accounts/export.proto
+// source: actors/feature/identity/accounts/export.proto
 
 package pb
 
@@ -30,7 +30,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -42,7 +42,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,7 +55,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ExportRequest) GetRequestId() string {
@@ -74,7 +74,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -86,7 +86,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -99,7 +99,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ExportResponse) GetTimes() *ExportTimes {
@@ -117,7 +117,7 @@ type GetExportRequest struct {
 
 func (x *GetExportRequest) Reset() {
 	*x = GetExportRequest{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -129,7 +129,7 @@ func (x *GetExportRequest) String() string {
 func (*GetExportRequest) ProtoMessage() {}
 
 func (x *GetExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -142,7 +142,7 @@ func (x *GetExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetExportRequest.ProtoReflect.Descriptor instead.
 func (*GetExportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{2}
 }
 
 type GetExportResponse struct {
@@ -158,7 +158,7 @@ type GetExportResponse struct {
 
 func (x *GetExportResponse) Reset() {
 	*x = GetExportResponse{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -170,7 +170,7 @@ func (x *GetExportResponse) String() string {
 func (*GetExportResponse) ProtoMessage() {}
 
 func (x *GetExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -183,7 +183,7 @@ func (x *GetExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetExportResponse.ProtoReflect.Descriptor instead.
 func (*GetExportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetExportResponse) GetTimes() *ExportTimes {
@@ -219,7 +219,7 @@ type ExportTimes struct {
 
 func (x *ExportTimes) Reset() {
 	*x = ExportTimes{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -231,7 +231,7 @@ func (x *ExportTimes) String() string {
 func (*ExportTimes) ProtoMessage() {}
 
 func (x *ExportTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -244,7 +244,7 @@ func (x *ExportTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportTimes.ProtoReflect.Descriptor instead.
 func (*ExportTimes) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ExportTimes) GetFrom() int64 {
@@ -277,7 +277,7 @@ type StopExportRequest struct {
 
 func (x *StopExportRequest) Reset() {
 	*x = StopExportRequest{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -289,7 +289,7 @@ func (x *StopExportRequest) String() string {
 func (*StopExportRequest) ProtoMessage() {}
 
 func (x *StopExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -302,7 +302,7 @@ func (x *StopExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopExportRequest.ProtoReflect.Descriptor instead.
 func (*StopExportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StopExportRequest) GetRequestId() string {
@@ -320,7 +320,7 @@ type StopExportResponse struct {
 
 func (x *StopExportResponse) Reset() {
 	*x = StopExportResponse{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -332,7 +332,7 @@ func (x *StopExportResponse) String() string {
 func (*StopExportResponse) ProtoMessage() {}
 
 func (x *StopExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -345,7 +345,7 @@ func (x *StopExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopExportResponse.ProtoReflect.Descriptor instead.
 func (*StopExportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{6}
 }
 
 // DownloadExportRequest is sent on behalf of the user or the operator. The operator has no waiting period.
@@ -359,7 +359,7 @@ type DownloadExportRequest struct {
 
 func (x *DownloadExportRequest) Reset() {
 	*x = DownloadExportRequest{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -371,7 +371,7 @@ func (x *DownloadExportRequest) String() string {
 func (*DownloadExportRequest) ProtoMessage() {}
 
 func (x *DownloadExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -384,7 +384,7 @@ func (x *DownloadExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadExportRequest.ProtoReflect.Descriptor instead.
 func (*DownloadExportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DownloadExportRequest) GetOperator() bool {
@@ -409,7 +409,7 @@ type DownloadExportResponse struct {
 
 func (x *DownloadExportResponse) Reset() {
 	*x = DownloadExportResponse{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -421,7 +421,7 @@ func (x *DownloadExportResponse) String() string {
 func (*DownloadExportResponse) ProtoMessage() {}
 
 func (x *DownloadExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -434,7 +434,7 @@ func (x *DownloadExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadExportResponse.ProtoReflect.Descriptor instead.
 func (*DownloadExportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{8}
 }
 
 // ExportRequested is sent to a user's devices when one of them requests a data export. The other devices
@@ -448,7 +448,7 @@ type ExportRequested struct {
 
 func (x *ExportRequested) Reset() {
 	*x = ExportRequested{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +460,7 @@ func (x *ExportRequested) String() string {
 func (*ExportRequested) ProtoMessage() {}
 
 func (x *ExportRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +473,7 @@ func (x *ExportRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequested.ProtoReflect.Descriptor instead.
 func (*ExportRequested) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ExportRequested) GetTimes() *ExportTimes {
@@ -493,7 +493,7 @@ type ExportStopped struct {
 
 func (x *ExportStopped) Reset() {
 	*x = ExportStopped{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -505,7 +505,7 @@ func (x *ExportStopped) String() string {
 func (*ExportStopped) ProtoMessage() {}
 
 func (x *ExportStopped) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +518,7 @@ func (x *ExportStopped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportStopped.ProtoReflect.Descriptor instead.
 func (*ExportStopped) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ExportStopped) GetDeviceId() string {
@@ -538,7 +538,7 @@ type ExportDownloaded struct {
 
 func (x *ExportDownloaded) Reset() {
 	*x = ExportDownloaded{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +550,7 @@ func (x *ExportDownloaded) String() string {
 func (*ExportDownloaded) ProtoMessage() {}
 
 func (x *ExportDownloaded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,7 +563,7 @@ func (x *ExportDownloaded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportDownloaded.ProtoReflect.Descriptor instead.
 func (*ExportDownloaded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ExportDownloaded) GetDeviceId() string {
@@ -587,7 +587,7 @@ type RequestedExport struct {
 
 func (x *RequestedExport) Reset() {
 	*x = RequestedExport{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -599,7 +599,7 @@ func (x *RequestedExport) String() string {
 func (*RequestedExport) ProtoMessage() {}
 
 func (x *RequestedExport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -612,7 +612,7 @@ func (x *RequestedExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestedExport.ProtoReflect.Descriptor instead.
 func (*RequestedExport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RequestedExport) GetAskedAt() int64 {
@@ -661,7 +661,7 @@ type OperatorExport struct {
 
 func (x *OperatorExport) Reset() {
 	*x = OperatorExport{}
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -673,7 +673,7 @@ func (x *OperatorExport) String() string {
 func (*OperatorExport) ProtoMessage() {}
 
 func (x *OperatorExport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_export_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_accounts_export_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -686,7 +686,7 @@ func (x *OperatorExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperatorExport.ProtoReflect.Descriptor instead.
 func (*OperatorExport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_identity_accounts_export_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *OperatorExport) GetAt() int64 {
@@ -696,11 +696,11 @@ func (x *OperatorExport) GetAt() int64 {
 	return 0
 }
 
-var File_actors_feature_accounts_export_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_accounts_export_proto protoreflect.FileDescriptor
 
-const file_actors_feature_accounts_export_proto_rawDesc = "" +
+const file_actors_feature_identity_accounts_export_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/accounts/export.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\".\n" +
+	"-actors/feature/identity/accounts/export.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\".\n" +
 	"\rExportRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"<\n" +
@@ -740,19 +740,19 @@ const file_actors_feature_accounts_export_proto_rawDesc = "" +
 	"\x02at\x18\x01 \x01(\x03R\x02at:_\x9a\xb5\x18[\b\x89\x02\x1a2to notify you that the operator exported your data*\aaccount0\x01@\x01X\x01b\x0frecovery_windowr\x02atB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_accounts_export_proto_rawDescOnce sync.Once
-	file_actors_feature_accounts_export_proto_rawDescData []byte
+	file_actors_feature_identity_accounts_export_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_accounts_export_proto_rawDescData []byte
 )
 
-func file_actors_feature_accounts_export_proto_rawDescGZIP() []byte {
-	file_actors_feature_accounts_export_proto_rawDescOnce.Do(func() {
-		file_actors_feature_accounts_export_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_accounts_export_proto_rawDesc), len(file_actors_feature_accounts_export_proto_rawDesc)))
+func file_actors_feature_identity_accounts_export_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_accounts_export_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_accounts_export_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_accounts_export_proto_rawDesc), len(file_actors_feature_identity_accounts_export_proto_rawDesc)))
 	})
-	return file_actors_feature_accounts_export_proto_rawDescData
+	return file_actors_feature_identity_accounts_export_proto_rawDescData
 }
 
-var file_actors_feature_accounts_export_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
-var file_actors_feature_accounts_export_proto_goTypes = []any{
+var file_actors_feature_identity_accounts_export_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_actors_feature_identity_accounts_export_proto_goTypes = []any{
 	(*ExportRequest)(nil),          // 0: kith.v1.ExportRequest
 	(*ExportResponse)(nil),         // 1: kith.v1.ExportResponse
 	(*GetExportRequest)(nil),       // 2: kith.v1.GetExportRequest
@@ -768,7 +768,7 @@ var file_actors_feature_accounts_export_proto_goTypes = []any{
 	(*RequestedExport)(nil),        // 12: kith.v1.RequestedExport
 	(*OperatorExport)(nil),         // 13: kith.v1.OperatorExport
 }
-var file_actors_feature_accounts_export_proto_depIdxs = []int32{
+var file_actors_feature_identity_accounts_export_proto_depIdxs = []int32{
 	4, // 0: kith.v1.ExportResponse.times:type_name -> kith.v1.ExportTimes
 	4, // 1: kith.v1.GetExportResponse.times:type_name -> kith.v1.ExportTimes
 	4, // 2: kith.v1.ExportRequested.times:type_name -> kith.v1.ExportTimes
@@ -779,9 +779,9 @@ var file_actors_feature_accounts_export_proto_depIdxs = []int32{
 	0, // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_accounts_export_proto_init() }
-func file_actors_feature_accounts_export_proto_init() {
-	if File_actors_feature_accounts_export_proto != nil {
+func init() { file_actors_feature_identity_accounts_export_proto_init() }
+func file_actors_feature_identity_accounts_export_proto_init() {
+	if File_actors_feature_identity_accounts_export_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -789,17 +789,17 @@ func file_actors_feature_accounts_export_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_accounts_export_proto_rawDesc), len(file_actors_feature_accounts_export_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_accounts_export_proto_rawDesc), len(file_actors_feature_identity_accounts_export_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_actors_feature_accounts_export_proto_goTypes,
-		DependencyIndexes: file_actors_feature_accounts_export_proto_depIdxs,
-		MessageInfos:      file_actors_feature_accounts_export_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_accounts_export_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_accounts_export_proto_depIdxs,
+		MessageInfos:      file_actors_feature_identity_accounts_export_proto_msgTypes,
 	}.Build()
-	File_actors_feature_accounts_export_proto = out.File
-	file_actors_feature_accounts_export_proto_goTypes = nil
-	file_actors_feature_accounts_export_proto_depIdxs = nil
+	File_actors_feature_identity_accounts_export_proto = out.File
+	file_actors_feature_identity_accounts_export_proto_goTypes = nil
+	file_actors_feature_identity_accounts_export_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/feed/feed.proto
+// source: actors/feature/community/feed/feed.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type ListFeedRequest struct {
 
 func (x *ListFeedRequest) Reset() {
 	*x = ListFeedRequest{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[0]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *ListFeedRequest) String() string {
 func (*ListFeedRequest) ProtoMessage() {}
 
 func (x *ListFeedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[0]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *ListFeedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFeedRequest.ProtoReflect.Descriptor instead.
 func (*ListFeedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_feed_feed_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ListFeedRequest) GetCursor() string {
@@ -87,7 +87,7 @@ type ListFeedResponse struct {
 
 func (x *ListFeedResponse) Reset() {
 	*x = ListFeedResponse{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[1]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -99,7 +99,7 @@ func (x *ListFeedResponse) String() string {
 func (*ListFeedResponse) ProtoMessage() {}
 
 func (x *ListFeedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[1]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -112,7 +112,7 @@ func (x *ListFeedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFeedResponse.ProtoReflect.Descriptor instead.
 func (*ListFeedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_feed_feed_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListFeedResponse) GetPosts() []*PostItem {
@@ -153,7 +153,7 @@ type FeedPlace struct {
 
 func (x *FeedPlace) Reset() {
 	*x = FeedPlace{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[2]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -165,7 +165,7 @@ func (x *FeedPlace) String() string {
 func (*FeedPlace) ProtoMessage() {}
 
 func (x *FeedPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[2]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -178,7 +178,7 @@ func (x *FeedPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedPlace.ProtoReflect.Descriptor instead.
 func (*FeedPlace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_feed_feed_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *FeedPlace) GetConversationId() uint64 {
@@ -206,7 +206,7 @@ type FeedHeadRequest struct {
 
 func (x *FeedHeadRequest) Reset() {
 	*x = FeedHeadRequest{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[3]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -218,7 +218,7 @@ func (x *FeedHeadRequest) String() string {
 func (*FeedHeadRequest) ProtoMessage() {}
 
 func (x *FeedHeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[3]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -231,7 +231,7 @@ func (x *FeedHeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedHeadRequest.ProtoReflect.Descriptor instead.
 func (*FeedHeadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_feed_feed_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *FeedHeadRequest) GetConversationId() uint64 {
@@ -265,7 +265,7 @@ type FeedHeadResponse struct {
 
 func (x *FeedHeadResponse) Reset() {
 	*x = FeedHeadResponse{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[4]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -277,7 +277,7 @@ func (x *FeedHeadResponse) String() string {
 func (*FeedHeadResponse) ProtoMessage() {}
 
 func (x *FeedHeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[4]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -290,7 +290,7 @@ func (x *FeedHeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedHeadResponse.ProtoReflect.Descriptor instead.
 func (*FeedHeadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_feed_feed_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FeedHeadResponse) GetSeq() uint64 {
@@ -320,7 +320,7 @@ type FeedWalkRequest struct {
 
 func (x *FeedWalkRequest) Reset() {
 	*x = FeedWalkRequest{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[5]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -332,7 +332,7 @@ func (x *FeedWalkRequest) String() string {
 func (*FeedWalkRequest) ProtoMessage() {}
 
 func (x *FeedWalkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[5]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -345,7 +345,7 @@ func (x *FeedWalkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedWalkRequest.ProtoReflect.Descriptor instead.
 func (*FeedWalkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_feed_feed_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FeedWalkRequest) GetConversationId() uint64 {
@@ -392,7 +392,7 @@ type FeedWalkResponse struct {
 
 func (x *FeedWalkResponse) Reset() {
 	*x = FeedWalkResponse{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[6]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -404,7 +404,7 @@ func (x *FeedWalkResponse) String() string {
 func (*FeedWalkResponse) ProtoMessage() {}
 
 func (x *FeedWalkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[6]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -417,7 +417,7 @@ func (x *FeedWalkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedWalkResponse.ProtoReflect.Descriptor instead.
 func (*FeedWalkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_feed_feed_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FeedWalkResponse) GetSteps() []*FeedStep {
@@ -440,7 +440,7 @@ type FeedStep struct {
 
 func (x *FeedStep) Reset() {
 	*x = FeedStep{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[7]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -452,7 +452,7 @@ func (x *FeedStep) String() string {
 func (*FeedStep) ProtoMessage() {}
 
 func (x *FeedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[7]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -465,7 +465,7 @@ func (x *FeedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedStep.ProtoReflect.Descriptor instead.
 func (*FeedStep) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_feed_feed_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FeedStep) GetSeq() uint64 {
@@ -505,7 +505,7 @@ type FeedRightsRequest struct {
 
 func (x *FeedRightsRequest) Reset() {
 	*x = FeedRightsRequest{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[8]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -517,7 +517,7 @@ func (x *FeedRightsRequest) String() string {
 func (*FeedRightsRequest) ProtoMessage() {}
 
 func (x *FeedRightsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[8]
+	mi := &file_actors_feature_community_feed_feed_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -530,7 +530,7 @@ func (x *FeedRightsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedRightsRequest.ProtoReflect.Descriptor instead.
 func (*FeedRightsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_feed_feed_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FeedRightsRequest) GetConversationId() uint64 {
@@ -540,11 +540,11 @@ func (x *FeedRightsRequest) GetConversationId() uint64 {
 	return 0
 }
 
-var File_actors_feature_feed_feed_proto protoreflect.FileDescriptor
+var File_actors_feature_community_feed_feed_proto protoreflect.FileDescriptor
 
-const file_actors_feature_feed_feed_proto_rawDesc = "" +
+const file_actors_feature_community_feed_feed_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/feed/feed.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a%actors/feature/posts/post_items.proto\x1a\x17actors/pb/options.proto\"?\n" +
+	"(actors/feature/community/feed/feed.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a/actors/feature/community/posts/post_items.proto\x1a\x17actors/pb/options.proto\"?\n" +
 	"\x0fListFeedRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"\x99\x01\n" +
@@ -585,19 +585,19 @@ const file_actors_feature_feed_feed_proto_rawDesc = "" +
 	"\x06Rights\x12\x1a.kith.v1.FeedRightsRequest\x1a\x12.kith.v1.FeedPlace\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_feed_feed_proto_rawDescOnce sync.Once
-	file_actors_feature_feed_feed_proto_rawDescData []byte
+	file_actors_feature_community_feed_feed_proto_rawDescOnce sync.Once
+	file_actors_feature_community_feed_feed_proto_rawDescData []byte
 )
 
-func file_actors_feature_feed_feed_proto_rawDescGZIP() []byte {
-	file_actors_feature_feed_feed_proto_rawDescOnce.Do(func() {
-		file_actors_feature_feed_feed_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_feed_feed_proto_rawDesc), len(file_actors_feature_feed_feed_proto_rawDesc)))
+func file_actors_feature_community_feed_feed_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_feed_feed_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_feed_feed_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_feed_feed_proto_rawDesc), len(file_actors_feature_community_feed_feed_proto_rawDesc)))
 	})
-	return file_actors_feature_feed_feed_proto_rawDescData
+	return file_actors_feature_community_feed_feed_proto_rawDescData
 }
 
-var file_actors_feature_feed_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
-var file_actors_feature_feed_feed_proto_goTypes = []any{
+var file_actors_feature_community_feed_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_actors_feature_community_feed_feed_proto_goTypes = []any{
 	(*ListFeedRequest)(nil),   // 0: kith.v1.ListFeedRequest
 	(*ListFeedResponse)(nil),  // 1: kith.v1.ListFeedResponse
 	(*FeedPlace)(nil),         // 2: kith.v1.FeedPlace
@@ -610,7 +610,7 @@ var file_actors_feature_feed_feed_proto_goTypes = []any{
 	(*PostItem)(nil),          // 9: kith.v1.PostItem
 	(Right_Kind)(0),           // 10: kith.v1.Right.Kind
 }
-var file_actors_feature_feed_feed_proto_depIdxs = []int32{
+var file_actors_feature_community_feed_feed_proto_depIdxs = []int32{
 	9,  // 0: kith.v1.ListFeedResponse.posts:type_name -> kith.v1.PostItem
 	2,  // 1: kith.v1.ListFeedResponse.places:type_name -> kith.v1.FeedPlace
 	10, // 2: kith.v1.FeedPlace.rights:type_name -> kith.v1.Right.Kind
@@ -630,29 +630,29 @@ var file_actors_feature_feed_feed_proto_depIdxs = []int32{
 	0,  // [0:4] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_feed_feed_proto_init() }
-func file_actors_feature_feed_feed_proto_init() {
-	if File_actors_feature_feed_feed_proto != nil {
+func init() { file_actors_feature_community_feed_feed_proto_init() }
+func file_actors_feature_community_feed_feed_proto_init() {
+	if File_actors_feature_community_feed_feed_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_posts_post_items_proto_init()
+	file_actors_feature_community_posts_post_items_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_feed_feed_proto_rawDesc), len(file_actors_feature_feed_feed_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_feed_feed_proto_rawDesc), len(file_actors_feature_community_feed_feed_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_feed_feed_proto_goTypes,
-		DependencyIndexes: file_actors_feature_feed_feed_proto_depIdxs,
-		MessageInfos:      file_actors_feature_feed_feed_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_feed_feed_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_feed_feed_proto_depIdxs,
+		MessageInfos:      file_actors_feature_community_feed_feed_proto_msgTypes,
 	}.Build()
-	File_actors_feature_feed_feed_proto = out.File
-	file_actors_feature_feed_feed_proto_goTypes = nil
-	file_actors_feature_feed_feed_proto_depIdxs = nil
+	File_actors_feature_community_feed_feed_proto = out.File
+	file_actors_feature_community_feed_feed_proto_goTypes = nil
+	file_actors_feature_community_feed_feed_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/files/files.proto
+// source: actors/feature/messaging/files/files.proto
 
 package pb
 
@@ -57,11 +57,11 @@ func (x FileMetadata_Kind) String() string {
 }
 
 func (FileMetadata_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_files_files_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_messaging_files_files_proto_enumTypes[0].Descriptor()
 }
 
 func (FileMetadata_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_files_files_proto_enumTypes[0]
+	return &file_actors_feature_messaging_files_files_proto_enumTypes[0]
 }
 
 func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
@@ -70,7 +70,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{85, 0}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{85, 0}
 }
 
 type OwnFile_State int32
@@ -109,11 +109,11 @@ func (x OwnFile_State) String() string {
 }
 
 func (OwnFile_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_files_files_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_messaging_files_files_proto_enumTypes[1].Descriptor()
 }
 
 func (OwnFile_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_files_files_proto_enumTypes[1]
+	return &file_actors_feature_messaging_files_files_proto_enumTypes[1]
 }
 
 func (x OwnFile_State) Number() protoreflect.EnumNumber {
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{86, 0}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{86, 0}
 }
 
 type BeginFileRequest struct {
@@ -143,7 +143,7 @@ type BeginFileRequest struct {
 
 func (x *BeginFileRequest) Reset() {
 	*x = BeginFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -155,7 +155,7 @@ func (x *BeginFileRequest) String() string {
 func (*BeginFileRequest) ProtoMessage() {}
 
 func (x *BeginFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -168,7 +168,7 @@ func (x *BeginFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginFileRequest.ProtoReflect.Descriptor instead.
 func (*BeginFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *BeginFileRequest) GetRequestId() string {
@@ -219,7 +219,7 @@ type BeginAttachmentRequest struct {
 
 func (x *BeginAttachmentRequest) Reset() {
 	*x = BeginAttachmentRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -231,7 +231,7 @@ func (x *BeginAttachmentRequest) String() string {
 func (*BeginAttachmentRequest) ProtoMessage() {}
 
 func (x *BeginAttachmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -244,7 +244,7 @@ func (x *BeginAttachmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAttachmentRequest.ProtoReflect.Descriptor instead.
 func (*BeginAttachmentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *BeginAttachmentRequest) GetRequestId() string {
@@ -285,7 +285,7 @@ type BeginFileResponse struct {
 
 func (x *BeginFileResponse) Reset() {
 	*x = BeginFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -297,7 +297,7 @@ func (x *BeginFileResponse) String() string {
 func (*BeginFileResponse) ProtoMessage() {}
 
 func (x *BeginFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -310,7 +310,7 @@ func (x *BeginFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginFileResponse.ProtoReflect.Descriptor instead.
 func (*BeginFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *BeginFileResponse) GetRef() string {
@@ -337,7 +337,7 @@ type BeginAttachmentResponse struct {
 
 func (x *BeginAttachmentResponse) Reset() {
 	*x = BeginAttachmentResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -349,7 +349,7 @@ func (x *BeginAttachmentResponse) String() string {
 func (*BeginAttachmentResponse) ProtoMessage() {}
 
 func (x *BeginAttachmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -362,7 +362,7 @@ func (x *BeginAttachmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAttachmentResponse.ProtoReflect.Descriptor instead.
 func (*BeginAttachmentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *BeginAttachmentResponse) GetRef() string {
@@ -389,7 +389,7 @@ type ListFilesRequest struct {
 
 func (x *ListFilesRequest) Reset() {
 	*x = ListFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -401,7 +401,7 @@ func (x *ListFilesRequest) String() string {
 func (*ListFilesRequest) ProtoMessage() {}
 
 func (x *ListFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -414,7 +414,7 @@ func (x *ListFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFilesRequest.ProtoReflect.Descriptor instead.
 func (*ListFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListFilesRequest) GetCursor() string {
@@ -446,7 +446,7 @@ type ListFilesResponse struct {
 
 func (x *ListFilesResponse) Reset() {
 	*x = ListFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -458,7 +458,7 @@ func (x *ListFilesResponse) String() string {
 func (*ListFilesResponse) ProtoMessage() {}
 
 func (x *ListFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -471,7 +471,7 @@ func (x *ListFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFilesResponse.ProtoReflect.Descriptor instead.
 func (*ListFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListFilesResponse) GetFiles() []*FileItem {
@@ -524,7 +524,7 @@ type FileItem struct {
 
 func (x *FileItem) Reset() {
 	*x = FileItem{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -536,7 +536,7 @@ func (x *FileItem) String() string {
 func (*FileItem) ProtoMessage() {}
 
 func (x *FileItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -549,7 +549,7 @@ func (x *FileItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileItem.ProtoReflect.Descriptor instead.
 func (*FileItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FileItem) GetRef() string {
@@ -611,7 +611,7 @@ type DeleteFileRequest struct {
 
 func (x *DeleteFileRequest) Reset() {
 	*x = DeleteFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -623,7 +623,7 @@ func (x *DeleteFileRequest) String() string {
 func (*DeleteFileRequest) ProtoMessage() {}
 
 func (x *DeleteFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -636,7 +636,7 @@ func (x *DeleteFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFileRequest.ProtoReflect.Descriptor instead.
 func (*DeleteFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DeleteFileRequest) GetRequestId() string {
@@ -661,7 +661,7 @@ type DeleteFileResponse struct {
 
 func (x *DeleteFileResponse) Reset() {
 	*x = DeleteFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -673,7 +673,7 @@ func (x *DeleteFileResponse) String() string {
 func (*DeleteFileResponse) ProtoMessage() {}
 
 func (x *DeleteFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -686,7 +686,7 @@ func (x *DeleteFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFileResponse.ProtoReflect.Descriptor instead.
 func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{8}
 }
 
 // A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
@@ -710,7 +710,7 @@ type FilePlace struct {
 
 func (x *FilePlace) Reset() {
 	*x = FilePlace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +722,7 @@ func (x *FilePlace) String() string {
 func (*FilePlace) ProtoMessage() {}
 
 func (x *FilePlace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +735,7 @@ func (x *FilePlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilePlace.ProtoReflect.Descriptor instead.
 func (*FilePlace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FilePlace) GetRef() string {
@@ -789,7 +789,7 @@ type LinkFileRequest struct {
 
 func (x *LinkFileRequest) Reset() {
 	*x = LinkFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -801,7 +801,7 @@ func (x *LinkFileRequest) String() string {
 func (*LinkFileRequest) ProtoMessage() {}
 
 func (x *LinkFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -814,7 +814,7 @@ func (x *LinkFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFileRequest.ProtoReflect.Descriptor instead.
 func (*LinkFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LinkFileRequest) GetFile() *FilePlace {
@@ -833,7 +833,7 @@ type LinkFileResponse struct {
 
 func (x *LinkFileResponse) Reset() {
 	*x = LinkFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -845,7 +845,7 @@ func (x *LinkFileResponse) String() string {
 func (*LinkFileResponse) ProtoMessage() {}
 
 func (x *LinkFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -858,7 +858,7 @@ func (x *LinkFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFileResponse.ProtoReflect.Descriptor instead.
 func (*LinkFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LinkFileResponse) GetPath() string {
@@ -880,7 +880,7 @@ type SharedFilesRequest struct {
 
 func (x *SharedFilesRequest) Reset() {
 	*x = SharedFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +892,7 @@ func (x *SharedFilesRequest) String() string {
 func (*SharedFilesRequest) ProtoMessage() {}
 
 func (x *SharedFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +905,7 @@ func (x *SharedFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedFilesRequest.ProtoReflect.Descriptor instead.
 func (*SharedFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SharedFilesRequest) GetConversationId() uint64 {
@@ -939,7 +939,7 @@ type SharedFilesResponse struct {
 
 func (x *SharedFilesResponse) Reset() {
 	*x = SharedFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -951,7 +951,7 @@ func (x *SharedFilesResponse) String() string {
 func (*SharedFilesResponse) ProtoMessage() {}
 
 func (x *SharedFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -964,7 +964,7 @@ func (x *SharedFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedFilesResponse.ProtoReflect.Descriptor instead.
 func (*SharedFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SharedFilesResponse) GetEvents() []*Event {
@@ -992,7 +992,7 @@ type OpenOnceRequest struct {
 
 func (x *OpenOnceRequest) Reset() {
 	*x = OpenOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1004,7 +1004,7 @@ func (x *OpenOnceRequest) String() string {
 func (*OpenOnceRequest) ProtoMessage() {}
 
 func (x *OpenOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1017,7 +1017,7 @@ func (x *OpenOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOnceRequest.ProtoReflect.Descriptor instead.
 func (*OpenOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OpenOnceRequest) GetConversationId() uint64 {
@@ -1050,7 +1050,7 @@ type OpenOnceResponse struct {
 
 func (x *OpenOnceResponse) Reset() {
 	*x = OpenOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1062,7 +1062,7 @@ func (x *OpenOnceResponse) String() string {
 func (*OpenOnceResponse) ProtoMessage() {}
 
 func (x *OpenOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1075,7 +1075,7 @@ func (x *OpenOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOnceResponse.ProtoReflect.Descriptor instead.
 func (*OpenOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OpenOnceResponse) GetSeconds() uint32 {
@@ -1095,7 +1095,7 @@ type OpenableRequest struct {
 
 func (x *OpenableRequest) Reset() {
 	*x = OpenableRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1107,7 +1107,7 @@ func (x *OpenableRequest) String() string {
 func (*OpenableRequest) ProtoMessage() {}
 
 func (x *OpenableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1120,7 +1120,7 @@ func (x *OpenableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenableRequest.ProtoReflect.Descriptor instead.
 func (*OpenableRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OpenableRequest) GetConversationId() uint64 {
@@ -1146,7 +1146,7 @@ type OpenableResponse struct {
 
 func (x *OpenableResponse) Reset() {
 	*x = OpenableResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1158,7 +1158,7 @@ func (x *OpenableResponse) String() string {
 func (*OpenableResponse) ProtoMessage() {}
 
 func (x *OpenableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1171,7 +1171,7 @@ func (x *OpenableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenableResponse.ProtoReflect.Descriptor instead.
 func (*OpenableResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OpenableResponse) GetYes() bool {
@@ -1190,7 +1190,7 @@ type UploadRequest struct {
 
 func (x *UploadRequest) Reset() {
 	*x = UploadRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1202,7 +1202,7 @@ func (x *UploadRequest) String() string {
 func (*UploadRequest) ProtoMessage() {}
 
 func (x *UploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1215,7 +1215,7 @@ func (x *UploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadRequest.ProtoReflect.Descriptor instead.
 func (*UploadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UploadRequest) GetRef() string {
@@ -1236,7 +1236,7 @@ type UploadResponse struct {
 
 func (x *UploadResponse) Reset() {
 	*x = UploadResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1248,7 +1248,7 @@ func (x *UploadResponse) String() string {
 func (*UploadResponse) ProtoMessage() {}
 
 func (x *UploadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1261,7 +1261,7 @@ func (x *UploadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadResponse.ProtoReflect.Descriptor instead.
 func (*UploadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UploadResponse) GetFile() *OwnFile {
@@ -1299,7 +1299,7 @@ type FileProgressRequest struct {
 
 func (x *FileProgressRequest) Reset() {
 	*x = FileProgressRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1311,7 +1311,7 @@ func (x *FileProgressRequest) String() string {
 func (*FileProgressRequest) ProtoMessage() {}
 
 func (x *FileProgressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1324,7 +1324,7 @@ func (x *FileProgressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileProgressRequest.ProtoReflect.Descriptor instead.
 func (*FileProgressRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FileProgressRequest) GetRef() string {
@@ -1363,7 +1363,7 @@ type FileProgressResponse struct {
 
 func (x *FileProgressResponse) Reset() {
 	*x = FileProgressResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1375,7 +1375,7 @@ func (x *FileProgressResponse) String() string {
 func (*FileProgressResponse) ProtoMessage() {}
 
 func (x *FileProgressResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1388,7 +1388,7 @@ func (x *FileProgressResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileProgressResponse.ProtoReflect.Descriptor instead.
 func (*FileProgressResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{21}
 }
 
 type FinishFileRequest struct {
@@ -1402,7 +1402,7 @@ type FinishFileRequest struct {
 
 func (x *FinishFileRequest) Reset() {
 	*x = FinishFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1414,7 +1414,7 @@ func (x *FinishFileRequest) String() string {
 func (*FinishFileRequest) ProtoMessage() {}
 
 func (x *FinishFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1427,7 +1427,7 @@ func (x *FinishFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishFileRequest.ProtoReflect.Descriptor instead.
 func (*FinishFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FinishFileRequest) GetRef() string {
@@ -1459,7 +1459,7 @@ type FinishFileResponse struct {
 
 func (x *FinishFileResponse) Reset() {
 	*x = FinishFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1471,7 @@ func (x *FinishFileResponse) String() string {
 func (*FinishFileResponse) ProtoMessage() {}
 
 func (x *FinishFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1484,7 @@ func (x *FinishFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishFileResponse.ProtoReflect.Descriptor instead.
 func (*FinishFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{23}
 }
 
 type UnscannedRequest struct {
@@ -1496,7 +1496,7 @@ type UnscannedRequest struct {
 
 func (x *UnscannedRequest) Reset() {
 	*x = UnscannedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1508,7 +1508,7 @@ func (x *UnscannedRequest) String() string {
 func (*UnscannedRequest) ProtoMessage() {}
 
 func (x *UnscannedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1521,7 +1521,7 @@ func (x *UnscannedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnscannedRequest.ProtoReflect.Descriptor instead.
 func (*UnscannedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UnscannedRequest) GetSeq() uint64 {
@@ -1541,7 +1541,7 @@ type UnscannedResponse struct {
 
 func (x *UnscannedResponse) Reset() {
 	*x = UnscannedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1553,7 @@ func (x *UnscannedResponse) String() string {
 func (*UnscannedResponse) ProtoMessage() {}
 
 func (x *UnscannedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1566,7 @@ func (x *UnscannedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnscannedResponse.ProtoReflect.Descriptor instead.
 func (*UnscannedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *UnscannedResponse) GetUserId() string {
@@ -1594,7 +1594,7 @@ type RecordScanRequest struct {
 
 func (x *RecordScanRequest) Reset() {
 	*x = RecordScanRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1606,7 @@ func (x *RecordScanRequest) String() string {
 func (*RecordScanRequest) ProtoMessage() {}
 
 func (x *RecordScanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1619,7 @@ func (x *RecordScanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordScanRequest.ProtoReflect.Descriptor instead.
 func (*RecordScanRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RecordScanRequest) GetRef() string {
@@ -1651,7 +1651,7 @@ type RecordScanResponse struct {
 
 func (x *RecordScanResponse) Reset() {
 	*x = RecordScanResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1663,7 +1663,7 @@ func (x *RecordScanResponse) String() string {
 func (*RecordScanResponse) ProtoMessage() {}
 
 func (x *RecordScanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1676,7 +1676,7 @@ func (x *RecordScanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordScanResponse.ProtoReflect.Descriptor instead.
 func (*RecordScanResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{27}
 }
 
 type RescanFileRequest struct {
@@ -1688,7 +1688,7 @@ type RescanFileRequest struct {
 
 func (x *RescanFileRequest) Reset() {
 	*x = RescanFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1700,7 +1700,7 @@ func (x *RescanFileRequest) String() string {
 func (*RescanFileRequest) ProtoMessage() {}
 
 func (x *RescanFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1713,7 +1713,7 @@ func (x *RescanFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescanFileRequest.ProtoReflect.Descriptor instead.
 func (*RescanFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RescanFileRequest) GetRef() string {
@@ -1731,7 +1731,7 @@ type RescanFileResponse struct {
 
 func (x *RescanFileResponse) Reset() {
 	*x = RescanFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1743,7 +1743,7 @@ func (x *RescanFileResponse) String() string {
 func (*RescanFileResponse) ProtoMessage() {}
 
 func (x *RescanFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1756,7 +1756,7 @@ func (x *RescanFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescanFileResponse.ProtoReflect.Descriptor instead.
 func (*RescanFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{29}
 }
 
 type DescribeFilesRequest struct {
@@ -1768,7 +1768,7 @@ type DescribeFilesRequest struct {
 
 func (x *DescribeFilesRequest) Reset() {
 	*x = DescribeFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1780,7 +1780,7 @@ func (x *DescribeFilesRequest) String() string {
 func (*DescribeFilesRequest) ProtoMessage() {}
 
 func (x *DescribeFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1793,7 +1793,7 @@ func (x *DescribeFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeFilesRequest.ProtoReflect.Descriptor instead.
 func (*DescribeFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DescribeFilesRequest) GetRefs() []string {
@@ -1813,7 +1813,7 @@ type DescribeAppFilesRequest struct {
 
 func (x *DescribeAppFilesRequest) Reset() {
 	*x = DescribeAppFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +1825,7 @@ func (x *DescribeAppFilesRequest) String() string {
 func (*DescribeAppFilesRequest) ProtoMessage() {}
 
 func (x *DescribeAppFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +1838,7 @@ func (x *DescribeAppFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAppFilesRequest.ProtoReflect.Descriptor instead.
 func (*DescribeAppFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DescribeAppFilesRequest) GetUserId() string {
@@ -1864,7 +1864,7 @@ type DescribeFilesResponse struct {
 
 func (x *DescribeFilesResponse) Reset() {
 	*x = DescribeFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +1876,7 @@ func (x *DescribeFilesResponse) String() string {
 func (*DescribeFilesResponse) ProtoMessage() {}
 
 func (x *DescribeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +1889,7 @@ func (x *DescribeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeFilesResponse.ProtoReflect.Descriptor instead.
 func (*DescribeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DescribeFilesResponse) GetFiles() []*OwnFile {
@@ -1910,7 +1910,7 @@ type UseFileRequest struct {
 
 func (x *UseFileRequest) Reset() {
 	*x = UseFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1922,7 +1922,7 @@ func (x *UseFileRequest) String() string {
 func (*UseFileRequest) ProtoMessage() {}
 
 func (x *UseFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1935,7 +1935,7 @@ func (x *UseFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseFileRequest.ProtoReflect.Descriptor instead.
 func (*UseFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *UseFileRequest) GetId() uint64 {
@@ -1967,7 +1967,7 @@ type UseFileResponse struct {
 
 func (x *UseFileResponse) Reset() {
 	*x = UseFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1979,7 +1979,7 @@ func (x *UseFileResponse) String() string {
 func (*UseFileResponse) ProtoMessage() {}
 
 func (x *UseFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1992,7 +1992,7 @@ func (x *UseFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseFileResponse.ProtoReflect.Descriptor instead.
 func (*UseFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{34}
 }
 
 type FileCopiedRequest struct {
@@ -2004,7 +2004,7 @@ type FileCopiedRequest struct {
 
 func (x *FileCopiedRequest) Reset() {
 	*x = FileCopiedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2016,7 @@ func (x *FileCopiedRequest) String() string {
 func (*FileCopiedRequest) ProtoMessage() {}
 
 func (x *FileCopiedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2029,7 @@ func (x *FileCopiedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileCopiedRequest.ProtoReflect.Descriptor instead.
 func (*FileCopiedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FileCopiedRequest) GetConversationId() uint64 {
@@ -2047,7 +2047,7 @@ type FileCopiedResponse struct {
 
 func (x *FileCopiedResponse) Reset() {
 	*x = FileCopiedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2059,7 +2059,7 @@ func (x *FileCopiedResponse) String() string {
 func (*FileCopiedResponse) ProtoMessage() {}
 
 func (x *FileCopiedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2072,7 +2072,7 @@ func (x *FileCopiedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileCopiedResponse.ProtoReflect.Descriptor instead.
 func (*FileCopiedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{36}
 }
 
 type ExpireFileRequest struct {
@@ -2084,7 +2084,7 @@ type ExpireFileRequest struct {
 
 func (x *ExpireFileRequest) Reset() {
 	*x = ExpireFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2096,7 +2096,7 @@ func (x *ExpireFileRequest) String() string {
 func (*ExpireFileRequest) ProtoMessage() {}
 
 func (x *ExpireFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2109,7 +2109,7 @@ func (x *ExpireFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFileRequest.ProtoReflect.Descriptor instead.
 func (*ExpireFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ExpireFileRequest) GetId() uint64 {
@@ -2127,7 +2127,7 @@ type ExpireFileResponse struct {
 
 func (x *ExpireFileResponse) Reset() {
 	*x = ExpireFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2139,7 @@ func (x *ExpireFileResponse) String() string {
 func (*ExpireFileResponse) ProtoMessage() {}
 
 func (x *ExpireFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2152,7 @@ func (x *ExpireFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFileResponse.ProtoReflect.Descriptor instead.
 func (*ExpireFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{38}
 }
 
 type ReviewFilesRequest struct {
@@ -2164,7 +2164,7 @@ type ReviewFilesRequest struct {
 
 func (x *ReviewFilesRequest) Reset() {
 	*x = ReviewFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2176,7 +2176,7 @@ func (x *ReviewFilesRequest) String() string {
 func (*ReviewFilesRequest) ProtoMessage() {}
 
 func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2189,7 +2189,7 @@ func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReviewFilesRequest) GetAfter() uint64 {
@@ -2207,7 +2207,7 @@ type ReviewFilesResponse struct {
 
 func (x *ReviewFilesResponse) Reset() {
 	*x = ReviewFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2219,7 +2219,7 @@ func (x *ReviewFilesResponse) String() string {
 func (*ReviewFilesResponse) ProtoMessage() {}
 
 func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2232,7 +2232,7 @@ func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{40}
 }
 
 type FileUsageRequest struct {
@@ -2246,7 +2246,7 @@ type FileUsageRequest struct {
 
 func (x *FileUsageRequest) Reset() {
 	*x = FileUsageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2258,7 @@ func (x *FileUsageRequest) String() string {
 func (*FileUsageRequest) ProtoMessage() {}
 
 func (x *FileUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2271,7 @@ func (x *FileUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileUsageRequest.ProtoReflect.Descriptor instead.
 func (*FileUsageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FileUsageRequest) GetAccount() uint64 {
@@ -2298,7 +2298,7 @@ type FileUsageResponse struct {
 
 func (x *FileUsageResponse) Reset() {
 	*x = FileUsageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2310,7 @@ func (x *FileUsageResponse) String() string {
 func (*FileUsageResponse) ProtoMessage() {}
 
 func (x *FileUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2323,7 @@ func (x *FileUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileUsageResponse.ProtoReflect.Descriptor instead.
 func (*FileUsageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FileUsageResponse) GetBytes() uint64 {
@@ -2351,7 +2351,7 @@ type ChargeEvidenceRequest struct {
 
 func (x *ChargeEvidenceRequest) Reset() {
 	*x = ChargeEvidenceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2363,7 +2363,7 @@ func (x *ChargeEvidenceRequest) String() string {
 func (*ChargeEvidenceRequest) ProtoMessage() {}
 
 func (x *ChargeEvidenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2376,7 +2376,7 @@ func (x *ChargeEvidenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeEvidenceRequest.ProtoReflect.Descriptor instead.
 func (*ChargeEvidenceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ChargeEvidenceRequest) GetRef() string {
@@ -2410,7 +2410,7 @@ type PurgeEvidenceRequest struct {
 
 func (x *PurgeEvidenceRequest) Reset() {
 	*x = PurgeEvidenceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2422,7 @@ func (x *PurgeEvidenceRequest) String() string {
 func (*PurgeEvidenceRequest) ProtoMessage() {}
 
 func (x *PurgeEvidenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2435,7 @@ func (x *PurgeEvidenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeEvidenceRequest.ProtoReflect.Descriptor instead.
 func (*PurgeEvidenceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PurgeEvidenceRequest) GetCaseId() uint64 {
@@ -2461,7 +2461,7 @@ type ChargeFileOwnerRequest struct {
 
 func (x *ChargeFileOwnerRequest) Reset() {
 	*x = ChargeFileOwnerRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2473,7 +2473,7 @@ func (x *ChargeFileOwnerRequest) String() string {
 func (*ChargeFileOwnerRequest) ProtoMessage() {}
 
 func (x *ChargeFileOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2486,7 +2486,7 @@ func (x *ChargeFileOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeFileOwnerRequest.ProtoReflect.Descriptor instead.
 func (*ChargeFileOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ChargeFileOwnerRequest) GetBytes() int64 {
@@ -2505,7 +2505,7 @@ type ChargeFileTenantRequest struct {
 
 func (x *ChargeFileTenantRequest) Reset() {
 	*x = ChargeFileTenantRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +2517,7 @@ func (x *ChargeFileTenantRequest) String() string {
 func (*ChargeFileTenantRequest) ProtoMessage() {}
 
 func (x *ChargeFileTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +2530,7 @@ func (x *ChargeFileTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeFileTenantRequest.ProtoReflect.Descriptor instead.
 func (*ChargeFileTenantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ChargeFileTenantRequest) GetBytes() int64 {
@@ -2548,7 +2548,7 @@ type ChargeFilesResponse struct {
 
 func (x *ChargeFilesResponse) Reset() {
 	*x = ChargeFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2560,7 +2560,7 @@ func (x *ChargeFilesResponse) String() string {
 func (*ChargeFilesResponse) ProtoMessage() {}
 
 func (x *ChargeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2573,7 +2573,7 @@ func (x *ChargeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeFilesResponse.ProtoReflect.Descriptor instead.
 func (*ChargeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{47}
 }
 
 type PurgeFilesRequest struct {
@@ -2585,7 +2585,7 @@ type PurgeFilesRequest struct {
 
 func (x *PurgeFilesRequest) Reset() {
 	*x = PurgeFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +2597,7 @@ func (x *PurgeFilesRequest) String() string {
 func (*PurgeFilesRequest) ProtoMessage() {}
 
 func (x *PurgeFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +2610,7 @@ func (x *PurgeFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeFilesRequest.ProtoReflect.Descriptor instead.
 func (*PurgeFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PurgeFilesRequest) GetAccount() uint64 {
@@ -2630,7 +2630,7 @@ type PurgeFilesResponse struct {
 
 func (x *PurgeFilesResponse) Reset() {
 	*x = PurgeFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2642,7 +2642,7 @@ func (x *PurgeFilesResponse) String() string {
 func (*PurgeFilesResponse) ProtoMessage() {}
 
 func (x *PurgeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2655,7 +2655,7 @@ func (x *PurgeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeFilesResponse.ProtoReflect.Descriptor instead.
 func (*PurgeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PurgeFilesResponse) GetFiles() uint32 {
@@ -2681,7 +2681,7 @@ type LocateFileRequest struct {
 
 func (x *LocateFileRequest) Reset() {
 	*x = LocateFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2693,7 +2693,7 @@ func (x *LocateFileRequest) String() string {
 func (*LocateFileRequest) ProtoMessage() {}
 
 func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2706,7 +2706,7 @@ func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *LocateFileRequest) GetFile() *FilePlace {
@@ -2728,7 +2728,7 @@ type LocateFileResponse struct {
 
 func (x *LocateFileResponse) Reset() {
 	*x = LocateFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2740,7 @@ func (x *LocateFileResponse) String() string {
 func (*LocateFileResponse) ProtoMessage() {}
 
 func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2753,7 @@ func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileResponse.ProtoReflect.Descriptor instead.
 func (*LocateFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *LocateFileResponse) GetObject() string {
@@ -2794,7 +2794,7 @@ type FindFileRequest struct {
 
 func (x *FindFileRequest) Reset() {
 	*x = FindFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2806,7 +2806,7 @@ func (x *FindFileRequest) String() string {
 func (*FindFileRequest) ProtoMessage() {}
 
 func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +2819,7 @@ func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindFileRequest.ProtoReflect.Descriptor instead.
 func (*FindFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FindFileRequest) GetOwner() uint64 {
@@ -2847,7 +2847,7 @@ type CheckAttachmentRequest struct {
 
 func (x *CheckAttachmentRequest) Reset() {
 	*x = CheckAttachmentRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +2859,7 @@ func (x *CheckAttachmentRequest) String() string {
 func (*CheckAttachmentRequest) ProtoMessage() {}
 
 func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +2872,7 @@ func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentRequest.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CheckAttachmentRequest) GetConversationId() uint64 {
@@ -2906,7 +2906,7 @@ type CheckAttachmentResponse struct {
 
 func (x *CheckAttachmentResponse) Reset() {
 	*x = CheckAttachmentResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2918,7 +2918,7 @@ func (x *CheckAttachmentResponse) String() string {
 func (*CheckAttachmentResponse) ProtoMessage() {}
 
 func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2931,7 +2931,7 @@ func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentResponse.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CheckAttachmentResponse) GetName() string {
@@ -2958,7 +2958,7 @@ type FindEvidenceFileRequest struct {
 
 func (x *FindEvidenceFileRequest) Reset() {
 	*x = FindEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +2970,7 @@ func (x *FindEvidenceFileRequest) String() string {
 func (*FindEvidenceFileRequest) ProtoMessage() {}
 
 func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +2983,7 @@ func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*FindEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FindEvidenceFileRequest) GetCaseId() uint64 {
@@ -3010,7 +3010,7 @@ type ShareOwnFileRequest struct {
 
 func (x *ShareOwnFileRequest) Reset() {
 	*x = ShareOwnFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3022,7 +3022,7 @@ func (x *ShareOwnFileRequest) String() string {
 func (*ShareOwnFileRequest) ProtoMessage() {}
 
 func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3035,7 +3035,7 @@ func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareOwnFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareOwnFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ShareOwnFileRequest) GetCaseId() uint64 {
@@ -3062,7 +3062,7 @@ type ShareEvidenceFileRequest struct {
 
 func (x *ShareEvidenceFileRequest) Reset() {
 	*x = ShareEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3074,7 +3074,7 @@ func (x *ShareEvidenceFileRequest) String() string {
 func (*ShareEvidenceFileRequest) ProtoMessage() {}
 
 func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3087,7 +3087,7 @@ func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ShareEvidenceFileRequest) GetCaseId() uint64 {
@@ -3117,7 +3117,7 @@ type ShareBlobRequest struct {
 
 func (x *ShareBlobRequest) Reset() {
 	*x = ShareBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3129,7 +3129,7 @@ func (x *ShareBlobRequest) String() string {
 func (*ShareBlobRequest) ProtoMessage() {}
 
 func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3142,7 +3142,7 @@ func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareBlobRequest.ProtoReflect.Descriptor instead.
 func (*ShareBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ShareBlobRequest) GetCaseId() uint64 {
@@ -3192,7 +3192,7 @@ type AttachEvidenceFileRequest struct {
 
 func (x *AttachEvidenceFileRequest) Reset() {
 	*x = AttachEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3204,7 +3204,7 @@ func (x *AttachEvidenceFileRequest) String() string {
 func (*AttachEvidenceFileRequest) ProtoMessage() {}
 
 func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3217,7 +3217,7 @@ func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*AttachEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *AttachEvidenceFileRequest) GetRef() string {
@@ -3256,7 +3256,7 @@ type ShareFileResponse struct {
 
 func (x *ShareFileResponse) Reset() {
 	*x = ShareFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3268,7 +3268,7 @@ func (x *ShareFileResponse) String() string {
 func (*ShareFileResponse) ProtoMessage() {}
 
 func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3281,7 +3281,7 @@ func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFileResponse.ProtoReflect.Descriptor instead.
 func (*ShareFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{60}
 }
 
 type ReserveFilesRequest struct {
@@ -3295,7 +3295,7 @@ type ReserveFilesRequest struct {
 
 func (x *ReserveFilesRequest) Reset() {
 	*x = ReserveFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3307,7 +3307,7 @@ func (x *ReserveFilesRequest) String() string {
 func (*ReserveFilesRequest) ProtoMessage() {}
 
 func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3320,7 +3320,7 @@ func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReserveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReserveFilesRequest) GetRefs() []string {
@@ -3352,7 +3352,7 @@ type ReserveFilesResponse struct {
 
 func (x *ReserveFilesResponse) Reset() {
 	*x = ReserveFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3364,7 @@ func (x *ReserveFilesResponse) String() string {
 func (*ReserveFilesResponse) ProtoMessage() {}
 
 func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3377,7 @@ func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReserveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 type DetachPageRequest struct {
@@ -3390,7 +3390,7 @@ type DetachPageRequest struct {
 
 func (x *DetachPageRequest) Reset() {
 	*x = DetachPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3402,7 +3402,7 @@ func (x *DetachPageRequest) String() string {
 func (*DetachPageRequest) ProtoMessage() {}
 
 func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3415,7 +3415,7 @@ func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageRequest.ProtoReflect.Descriptor instead.
 func (*DetachPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DetachPageRequest) GetFrom() uint64 {
@@ -3440,7 +3440,7 @@ type DetachPageResponse struct {
 
 func (x *DetachPageResponse) Reset() {
 	*x = DetachPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3452,7 @@ func (x *DetachPageResponse) String() string {
 func (*DetachPageResponse) ProtoMessage() {}
 
 func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3465,7 @@ func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageResponse.ProtoReflect.Descriptor instead.
 func (*DetachPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 type ForgetFilesPageRequest struct {
@@ -3478,7 +3478,7 @@ type ForgetFilesPageRequest struct {
 
 func (x *ForgetFilesPageRequest) Reset() {
 	*x = ForgetFilesPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3490,7 +3490,7 @@ func (x *ForgetFilesPageRequest) String() string {
 func (*ForgetFilesPageRequest) ProtoMessage() {}
 
 func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3503,7 +3503,7 @@ func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ForgetFilesPageRequest) GetUser() uint64 {
@@ -3528,7 +3528,7 @@ type ForgetFilesPageResponse struct {
 
 func (x *ForgetFilesPageResponse) Reset() {
 	*x = ForgetFilesPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3540,7 @@ func (x *ForgetFilesPageResponse) String() string {
 func (*ForgetFilesPageResponse) ProtoMessage() {}
 
 func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3553,7 @@ func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 type CloseOnceRequest struct {
@@ -3565,7 +3565,7 @@ type CloseOnceRequest struct {
 
 func (x *CloseOnceRequest) Reset() {
 	*x = CloseOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +3577,7 @@ func (x *CloseOnceRequest) String() string {
 func (*CloseOnceRequest) ProtoMessage() {}
 
 func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +3590,7 @@ func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceRequest.ProtoReflect.Descriptor instead.
 func (*CloseOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CloseOnceRequest) GetSeq() uint64 {
@@ -3608,7 +3608,7 @@ type CloseOnceResponse struct {
 
 func (x *CloseOnceResponse) Reset() {
 	*x = CloseOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3620,7 +3620,7 @@ func (x *CloseOnceResponse) String() string {
 func (*CloseOnceResponse) ProtoMessage() {}
 
 func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3633,7 +3633,7 @@ func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceResponse.ProtoReflect.Descriptor instead.
 func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 type RetainBlobRequest struct {
@@ -3648,7 +3648,7 @@ type RetainBlobRequest struct {
 
 func (x *RetainBlobRequest) Reset() {
 	*x = RetainBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3660,7 +3660,7 @@ func (x *RetainBlobRequest) String() string {
 func (*RetainBlobRequest) ProtoMessage() {}
 
 func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3673,7 +3673,7 @@ func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobRequest.ProtoReflect.Descriptor instead.
 func (*RetainBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RetainBlobRequest) GetContent() string {
@@ -3712,7 +3712,7 @@ type RetainBlobResponse struct {
 
 func (x *RetainBlobResponse) Reset() {
 	*x = RetainBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +3724,7 @@ func (x *RetainBlobResponse) String() string {
 func (*RetainBlobResponse) ProtoMessage() {}
 
 func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +3737,7 @@ func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobResponse.ProtoReflect.Descriptor instead.
 func (*RetainBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{70}
 }
 
 type ReleaseBlobRequest struct {
@@ -3750,7 +3750,7 @@ type ReleaseBlobRequest struct {
 
 func (x *ReleaseBlobRequest) Reset() {
 	*x = ReleaseBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3762,7 +3762,7 @@ func (x *ReleaseBlobRequest) String() string {
 func (*ReleaseBlobRequest) ProtoMessage() {}
 
 func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3775,7 +3775,7 @@ func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ReleaseBlobRequest) GetContent() string {
@@ -3800,7 +3800,7 @@ type ReleaseBlobResponse struct {
 
 func (x *ReleaseBlobResponse) Reset() {
 	*x = ReleaseBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3812,7 +3812,7 @@ func (x *ReleaseBlobResponse) String() string {
 func (*ReleaseBlobResponse) ProtoMessage() {}
 
 func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3825,7 +3825,7 @@ func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{72}
 }
 
 type GetBlobRequest struct {
@@ -3838,7 +3838,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3850,7 +3850,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3863,7 +3863,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GetBlobRequest) GetShard() string {
@@ -3891,7 +3891,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3903,7 +3903,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3916,7 +3916,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *GetBlobResponse) GetObject() string {
@@ -3951,7 +3951,7 @@ type ObjectReplacement struct {
 
 func (x *ObjectReplacement) Reset() {
 	*x = ObjectReplacement{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3963,7 +3963,7 @@ func (x *ObjectReplacement) String() string {
 func (*ObjectReplacement) ProtoMessage() {}
 
 func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3976,7 +3976,7 @@ func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectReplacement.ProtoReflect.Descriptor instead.
 func (*ObjectReplacement) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ObjectReplacement) GetOldObject() string {
@@ -4011,7 +4011,7 @@ type ReplaceObjectRequest struct {
 
 func (x *ReplaceObjectRequest) Reset() {
 	*x = ReplaceObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4023,7 +4023,7 @@ func (x *ReplaceObjectRequest) String() string {
 func (*ReplaceObjectRequest) ProtoMessage() {}
 
 func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4036,7 +4036,7 @@ func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReplaceObjectRequest) GetShard() string {
@@ -4073,7 +4073,7 @@ type ReplacePartObjectRequest struct {
 
 func (x *ReplacePartObjectRequest) Reset() {
 	*x = ReplacePartObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4085,7 +4085,7 @@ func (x *ReplacePartObjectRequest) String() string {
 func (*ReplacePartObjectRequest) ProtoMessage() {}
 
 func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4098,7 +4098,7 @@ func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplacePartObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ReplacePartObjectRequest) GetCaseId() uint64 {
@@ -4145,7 +4145,7 @@ type ReplaceObjectResponse struct {
 
 func (x *ReplaceObjectResponse) Reset() {
 	*x = ReplaceObjectResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4157,7 +4157,7 @@ func (x *ReplaceObjectResponse) String() string {
 func (*ReplaceObjectResponse) ProtoMessage() {}
 
 func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4170,7 +4170,7 @@ func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ReplaceObjectResponse) GetAccepted() bool {
@@ -4189,7 +4189,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4201,7 +4201,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4214,7 +4214,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -4233,7 +4233,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4245,7 +4245,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4258,7 +4258,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -4277,7 +4277,7 @@ type ObjectDeletedRequest struct {
 
 func (x *ObjectDeletedRequest) Reset() {
 	*x = ObjectDeletedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4289,7 +4289,7 @@ func (x *ObjectDeletedRequest) String() string {
 func (*ObjectDeletedRequest) ProtoMessage() {}
 
 func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4302,7 +4302,7 @@ func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ObjectDeletedRequest) GetSeq() uint64 {
@@ -4320,7 +4320,7 @@ type ObjectDeletedResponse struct {
 
 func (x *ObjectDeletedResponse) Reset() {
 	*x = ObjectDeletedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4332,7 +4332,7 @@ func (x *ObjectDeletedResponse) String() string {
 func (*ObjectDeletedResponse) ProtoMessage() {}
 
 func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4345,7 +4345,7 @@ func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{82}
 }
 
 // FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
@@ -4359,7 +4359,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4371,7 +4371,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4384,7 +4384,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -4404,7 +4404,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4416,7 +4416,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4429,7 +4429,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{84}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -4459,7 +4459,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[85]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4471,7 +4471,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[85]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4484,7 +4484,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{85}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *FileMetadata) GetKind() FileMetadata_Kind {
@@ -4586,7 +4586,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[86]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4598,7 +4598,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[86]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4611,7 +4611,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{86}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -4741,7 +4741,7 @@ type FileSpace struct {
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[87]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4753,7 +4753,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[87]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4766,7 +4766,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{87}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -4822,7 +4822,7 @@ type EvidenceCharge struct {
 
 func (x *EvidenceCharge) Reset() {
 	*x = EvidenceCharge{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[88]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4834,7 +4834,7 @@ func (x *EvidenceCharge) String() string {
 func (*EvidenceCharge) ProtoMessage() {}
 
 func (x *EvidenceCharge) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[88]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4847,7 +4847,7 @@ func (x *EvidenceCharge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceCharge.ProtoReflect.Descriptor instead.
 func (*EvidenceCharge) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{88}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *EvidenceCharge) GetCases() uint32 {
@@ -4871,7 +4871,7 @@ type MessageFiles struct {
 
 func (x *MessageFiles) Reset() {
 	*x = MessageFiles{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[89]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4883,7 +4883,7 @@ func (x *MessageFiles) String() string {
 func (*MessageFiles) ProtoMessage() {}
 
 func (x *MessageFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[89]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4896,7 +4896,7 @@ func (x *MessageFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFiles.ProtoReflect.Descriptor instead.
 func (*MessageFiles) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{89}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *MessageFiles) GetRefs() []string {
@@ -4938,7 +4938,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[90]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4950,7 +4950,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[90]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4963,7 +4963,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{90}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -4989,7 +4989,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[91]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5001,7 +5001,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[91]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5014,7 +5014,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{91}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{91}
 }
 
 // An EvidenceFile is a case's reference to the blob of a reported file.
@@ -5030,7 +5030,7 @@ type EvidenceFile struct {
 
 func (x *EvidenceFile) Reset() {
 	*x = EvidenceFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[92]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5042,7 +5042,7 @@ func (x *EvidenceFile) String() string {
 func (*EvidenceFile) ProtoMessage() {}
 
 func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[92]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5055,7 +5055,7 @@ func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceFile.ProtoReflect.Descriptor instead.
 func (*EvidenceFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{92}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *EvidenceFile) GetEntries() uint32 {
@@ -5101,7 +5101,7 @@ type IndexedBlob struct {
 
 func (x *IndexedBlob) Reset() {
 	*x = IndexedBlob{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[93]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5113,7 +5113,7 @@ func (x *IndexedBlob) String() string {
 func (*IndexedBlob) ProtoMessage() {}
 
 func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[93]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5126,7 +5126,7 @@ func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexedBlob.ProtoReflect.Descriptor instead.
 func (*IndexedBlob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{93}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *IndexedBlob) GetObject() string {
@@ -5175,7 +5175,7 @@ type DiscardedObject struct {
 
 func (x *DiscardedObject) Reset() {
 	*x = DiscardedObject{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[94]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5187,7 @@ func (x *DiscardedObject) String() string {
 func (*DiscardedObject) ProtoMessage() {}
 
 func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[94]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5200,7 @@ func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedObject.ProtoReflect.Descriptor instead.
 func (*DiscardedObject) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{94}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *DiscardedObject) GetObject() string {
@@ -5223,7 +5223,7 @@ type BlobIndexSize struct {
 
 func (x *BlobIndexSize) Reset() {
 	*x = BlobIndexSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[95]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5235,7 +5235,7 @@ func (x *BlobIndexSize) String() string {
 func (*BlobIndexSize) ProtoMessage() {}
 
 func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[95]
+	mi := &file_actors_feature_messaging_files_files_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5248,7 +5248,7 @@ func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobIndexSize.ProtoReflect.Descriptor instead.
 func (*BlobIndexSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{95}
+	return file_actors_feature_messaging_files_files_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *BlobIndexSize) GetBytes() uint64 {
@@ -5279,11 +5279,11 @@ func (x *BlobIndexSize) GetEncryptedUploadBytes() uint64 {
 	return 0
 }
 
-var File_actors_feature_files_files_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_files_files_proto protoreflect.FileDescriptor
 
-const file_actors_feature_files_files_proto_rawDesc = "" +
+const file_actors_feature_messaging_files_files_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/files/files.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x97\x01\n" +
+	"*actors/feature/messaging/files/files.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x97\x01\n" +
 	"\x10BeginFileRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
@@ -5666,20 +5666,20 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"Dto keep reported files as evidence, even if their owner deletes them\x1a\x8e\x01чтобы хранить файлы из жалоб как доказательства, даже если владелец их удалит\"B将被举报的文件留作证据，即使所有者已将其删除Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_files_files_proto_rawDescOnce sync.Once
-	file_actors_feature_files_files_proto_rawDescData []byte
+	file_actors_feature_messaging_files_files_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_files_files_proto_rawDescData []byte
 )
 
-func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
-	file_actors_feature_files_files_proto_rawDescOnce.Do(func() {
-		file_actors_feature_files_files_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)))
+func file_actors_feature_messaging_files_files_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_files_files_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_files_files_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_files_files_proto_rawDesc), len(file_actors_feature_messaging_files_files_proto_rawDesc)))
 	})
-	return file_actors_feature_files_files_proto_rawDescData
+	return file_actors_feature_messaging_files_files_proto_rawDescData
 }
 
-var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
-var file_actors_feature_files_files_proto_goTypes = []any{
+var file_actors_feature_messaging_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_messaging_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
+var file_actors_feature_messaging_files_files_proto_goTypes = []any{
 	(FileMetadata_Kind)(0),            // 0: kith.v1.FileMetadata.Kind
 	(OwnFile_State)(0),                // 1: kith.v1.OwnFile.State
 	(*BeginFileRequest)(nil),          // 2: kith.v1.BeginFileRequest
@@ -5780,7 +5780,7 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*BlobIndexSize)(nil),             // 97: kith.v1.BlobIndexSize
 	(*Event)(nil),                     // 98: kith.v1.Event
 }
-var file_actors_feature_files_files_proto_depIdxs = []int32{
+var file_actors_feature_messaging_files_files_proto_depIdxs = []int32{
 	8,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
@@ -5897,9 +5897,9 @@ var file_actors_feature_files_files_proto_depIdxs = []int32{
 	0,  // [0:19] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_files_files_proto_init() }
-func file_actors_feature_files_files_proto_init() {
-	if File_actors_feature_files_files_proto != nil {
+func init() { file_actors_feature_messaging_files_files_proto_init() }
+func file_actors_feature_messaging_files_files_proto_init() {
+	if File_actors_feature_messaging_files_files_proto != nil {
 		return
 	}
 	file_actors_pb_kernel_proto_init()
@@ -5908,18 +5908,18 @@ func file_actors_feature_files_files_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_files_files_proto_rawDesc), len(file_actors_feature_messaging_files_files_proto_rawDesc)),
 			NumEnums:      2,
 			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_files_files_proto_goTypes,
-		DependencyIndexes: file_actors_feature_files_files_proto_depIdxs,
-		EnumInfos:         file_actors_feature_files_files_proto_enumTypes,
-		MessageInfos:      file_actors_feature_files_files_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_files_files_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_files_files_proto_depIdxs,
+		EnumInfos:         file_actors_feature_messaging_files_files_proto_enumTypes,
+		MessageInfos:      file_actors_feature_messaging_files_files_proto_msgTypes,
 	}.Build()
-	File_actors_feature_files_files_proto = out.File
-	file_actors_feature_files_files_proto_goTypes = nil
-	file_actors_feature_files_files_proto_depIdxs = nil
+	File_actors_feature_messaging_files_files_proto = out.File
+	file_actors_feature_messaging_files_files_proto_goTypes = nil
+	file_actors_feature_messaging_files_files_proto_depIdxs = nil
 }

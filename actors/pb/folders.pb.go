@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/folders/folders.proto
+// source: actors/feature/chats/folders/folders.proto
 
 package pb
 
@@ -63,11 +63,11 @@ func (x FolderRules_ChatType) String() string {
 }
 
 func (FolderRules_ChatType) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_folders_folders_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_chats_folders_folders_proto_enumTypes[0].Descriptor()
 }
 
 func (FolderRules_ChatType) Type() protoreflect.EnumType {
-	return &file_actors_feature_folders_folders_proto_enumTypes[0]
+	return &file_actors_feature_chats_folders_folders_proto_enumTypes[0]
 }
 
 func (x FolderRules_ChatType) Number() protoreflect.EnumNumber {
@@ -76,7 +76,7 @@ func (x FolderRules_ChatType) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FolderRules_ChatType.Descriptor instead.
 func (FolderRules_ChatType) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{1, 0}
 }
 
 // A ChatFolder is a named filter for the chat list.
@@ -91,7 +91,7 @@ type ChatFolder struct {
 
 func (x *ChatFolder) Reset() {
 	*x = ChatFolder{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -103,7 +103,7 @@ func (x *ChatFolder) String() string {
 func (*ChatFolder) ProtoMessage() {}
 
 func (x *ChatFolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -116,7 +116,7 @@ func (x *ChatFolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChatFolder.ProtoReflect.Descriptor instead.
 func (*ChatFolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ChatFolder) GetFolderId() uint64 {
@@ -157,7 +157,7 @@ type FolderRules struct {
 
 func (x *FolderRules) Reset() {
 	*x = FolderRules{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -169,7 +169,7 @@ func (x *FolderRules) String() string {
 func (*FolderRules) ProtoMessage() {}
 
 func (x *FolderRules) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -182,7 +182,7 @@ func (x *FolderRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FolderRules.ProtoReflect.Descriptor instead.
 func (*FolderRules) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *FolderRules) GetChatTypes() []FolderRules_ChatType {
@@ -238,7 +238,7 @@ type CreateFolderRequest struct {
 
 func (x *CreateFolderRequest) Reset() {
 	*x = CreateFolderRequest{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -250,7 +250,7 @@ func (x *CreateFolderRequest) String() string {
 func (*CreateFolderRequest) ProtoMessage() {}
 
 func (x *CreateFolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -263,7 +263,7 @@ func (x *CreateFolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateFolderRequest.ProtoReflect.Descriptor instead.
 func (*CreateFolderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateFolderRequest) GetRequestId() string {
@@ -296,7 +296,7 @@ type CreateFolderResponse struct {
 
 func (x *CreateFolderResponse) Reset() {
 	*x = CreateFolderResponse{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -308,7 +308,7 @@ func (x *CreateFolderResponse) String() string {
 func (*CreateFolderResponse) ProtoMessage() {}
 
 func (x *CreateFolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -321,7 +321,7 @@ func (x *CreateFolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateFolderResponse.ProtoReflect.Descriptor instead.
 func (*CreateFolderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateFolderResponse) GetFolderId() uint64 {
@@ -343,7 +343,7 @@ type UpdateFolderRequest struct {
 
 func (x *UpdateFolderRequest) Reset() {
 	*x = UpdateFolderRequest{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -355,7 +355,7 @@ func (x *UpdateFolderRequest) String() string {
 func (*UpdateFolderRequest) ProtoMessage() {}
 
 func (x *UpdateFolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -368,7 +368,7 @@ func (x *UpdateFolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateFolderRequest.ProtoReflect.Descriptor instead.
 func (*UpdateFolderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *UpdateFolderRequest) GetRequestId() string {
@@ -407,7 +407,7 @@ type UpdateFolderResponse struct {
 
 func (x *UpdateFolderResponse) Reset() {
 	*x = UpdateFolderResponse{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -419,7 +419,7 @@ func (x *UpdateFolderResponse) String() string {
 func (*UpdateFolderResponse) ProtoMessage() {}
 
 func (x *UpdateFolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -432,7 +432,7 @@ func (x *UpdateFolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateFolderResponse.ProtoReflect.Descriptor instead.
 func (*UpdateFolderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{5}
 }
 
 type ChangeFolderChatsRequest struct {
@@ -447,7 +447,7 @@ type ChangeFolderChatsRequest struct {
 
 func (x *ChangeFolderChatsRequest) Reset() {
 	*x = ChangeFolderChatsRequest{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -459,7 +459,7 @@ func (x *ChangeFolderChatsRequest) String() string {
 func (*ChangeFolderChatsRequest) ProtoMessage() {}
 
 func (x *ChangeFolderChatsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -472,7 +472,7 @@ func (x *ChangeFolderChatsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeFolderChatsRequest.ProtoReflect.Descriptor instead.
 func (*ChangeFolderChatsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ChangeFolderChatsRequest) GetRequestId() string {
@@ -511,7 +511,7 @@ type ChangeFolderChatsResponse struct {
 
 func (x *ChangeFolderChatsResponse) Reset() {
 	*x = ChangeFolderChatsResponse{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -523,7 +523,7 @@ func (x *ChangeFolderChatsResponse) String() string {
 func (*ChangeFolderChatsResponse) ProtoMessage() {}
 
 func (x *ChangeFolderChatsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -536,7 +536,7 @@ func (x *ChangeFolderChatsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeFolderChatsResponse.ProtoReflect.Descriptor instead.
 func (*ChangeFolderChatsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{7}
 }
 
 type MoveFolderRequest struct {
@@ -550,7 +550,7 @@ type MoveFolderRequest struct {
 
 func (x *MoveFolderRequest) Reset() {
 	*x = MoveFolderRequest{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -562,7 +562,7 @@ func (x *MoveFolderRequest) String() string {
 func (*MoveFolderRequest) ProtoMessage() {}
 
 func (x *MoveFolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -575,7 +575,7 @@ func (x *MoveFolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveFolderRequest.ProtoReflect.Descriptor instead.
 func (*MoveFolderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MoveFolderRequest) GetRequestId() string {
@@ -607,7 +607,7 @@ type MoveFolderResponse struct {
 
 func (x *MoveFolderResponse) Reset() {
 	*x = MoveFolderResponse{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -619,7 +619,7 @@ func (x *MoveFolderResponse) String() string {
 func (*MoveFolderResponse) ProtoMessage() {}
 
 func (x *MoveFolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +632,7 @@ func (x *MoveFolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveFolderResponse.ProtoReflect.Descriptor instead.
 func (*MoveFolderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{9}
 }
 
 type DeleteFolderRequest struct {
@@ -645,7 +645,7 @@ type DeleteFolderRequest struct {
 
 func (x *DeleteFolderRequest) Reset() {
 	*x = DeleteFolderRequest{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -657,7 +657,7 @@ func (x *DeleteFolderRequest) String() string {
 func (*DeleteFolderRequest) ProtoMessage() {}
 
 func (x *DeleteFolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -670,7 +670,7 @@ func (x *DeleteFolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFolderRequest.ProtoReflect.Descriptor instead.
 func (*DeleteFolderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeleteFolderRequest) GetRequestId() string {
@@ -695,7 +695,7 @@ type DeleteFolderResponse struct {
 
 func (x *DeleteFolderResponse) Reset() {
 	*x = DeleteFolderResponse{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +707,7 @@ func (x *DeleteFolderResponse) String() string {
 func (*DeleteFolderResponse) ProtoMessage() {}
 
 func (x *DeleteFolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +720,7 @@ func (x *DeleteFolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFolderResponse.ProtoReflect.Descriptor instead.
 func (*DeleteFolderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{11}
 }
 
 type ListFoldersRequest struct {
@@ -731,7 +731,7 @@ type ListFoldersRequest struct {
 
 func (x *ListFoldersRequest) Reset() {
 	*x = ListFoldersRequest{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +743,7 @@ func (x *ListFoldersRequest) String() string {
 func (*ListFoldersRequest) ProtoMessage() {}
 
 func (x *ListFoldersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +756,7 @@ func (x *ListFoldersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFoldersRequest.ProtoReflect.Descriptor instead.
 func (*ListFoldersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{12}
 }
 
 type ListFoldersResponse struct {
@@ -769,7 +769,7 @@ type ListFoldersResponse struct {
 
 func (x *ListFoldersResponse) Reset() {
 	*x = ListFoldersResponse{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -781,7 +781,7 @@ func (x *ListFoldersResponse) String() string {
 func (*ListFoldersResponse) ProtoMessage() {}
 
 func (x *ListFoldersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -794,7 +794,7 @@ func (x *ListFoldersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFoldersResponse.ProtoReflect.Descriptor instead.
 func (*ListFoldersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListFoldersResponse) GetFolders() []*ChatFolder {
@@ -821,7 +821,7 @@ type FoldersChanged struct {
 
 func (x *FoldersChanged) Reset() {
 	*x = FoldersChanged{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -833,7 +833,7 @@ func (x *FoldersChanged) String() string {
 func (*FoldersChanged) ProtoMessage() {}
 
 func (x *FoldersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -846,7 +846,7 @@ func (x *FoldersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoldersChanged.ProtoReflect.Descriptor instead.
 func (*FoldersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{14}
 }
 
 // ChatFolders stores a user's folders in display order.
@@ -860,7 +860,7 @@ type ChatFolders struct {
 
 func (x *ChatFolders) Reset() {
 	*x = ChatFolders{}
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +872,7 @@ func (x *ChatFolders) String() string {
 func (*ChatFolders) ProtoMessage() {}
 
 func (x *ChatFolders) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_folders_folders_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_folders_folders_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +885,7 @@ func (x *ChatFolders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChatFolders.ProtoReflect.Descriptor instead.
 func (*ChatFolders) Descriptor() ([]byte, []int) {
-	return file_actors_feature_folders_folders_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_chats_folders_folders_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ChatFolders) GetFolders() []*ChatFolder {
@@ -902,11 +902,11 @@ func (x *ChatFolders) GetLastId() uint64 {
 	return 0
 }
 
-var File_actors_feature_folders_folders_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_folders_folders_proto protoreflect.FileDescriptor
 
-const file_actors_feature_folders_folders_proto_rawDesc = "" +
+const file_actors_feature_chats_folders_folders_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/folders/folders.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"i\n" +
+	"*actors/feature/chats/folders/folders.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"i\n" +
 	"\n" +
 	"ChatFolder\x12\x1b\n" +
 	"\tfolder_id\x18\x01 \x01(\x04R\bfolderId\x12\x12\n" +
@@ -993,20 +993,20 @@ const file_actors_feature_folders_folders_proto_rawDesc = "" +
 	"\x10exclude archived\x1a#исключать архивные\"\x18排除已归档的聊天Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_folders_folders_proto_rawDescOnce sync.Once
-	file_actors_feature_folders_folders_proto_rawDescData []byte
+	file_actors_feature_chats_folders_folders_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_folders_folders_proto_rawDescData []byte
 )
 
-func file_actors_feature_folders_folders_proto_rawDescGZIP() []byte {
-	file_actors_feature_folders_folders_proto_rawDescOnce.Do(func() {
-		file_actors_feature_folders_folders_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_folders_folders_proto_rawDesc), len(file_actors_feature_folders_folders_proto_rawDesc)))
+func file_actors_feature_chats_folders_folders_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_folders_folders_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_folders_folders_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_folders_folders_proto_rawDesc), len(file_actors_feature_chats_folders_folders_proto_rawDesc)))
 	})
-	return file_actors_feature_folders_folders_proto_rawDescData
+	return file_actors_feature_chats_folders_folders_proto_rawDescData
 }
 
-var file_actors_feature_folders_folders_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_folders_folders_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
-var file_actors_feature_folders_folders_proto_goTypes = []any{
+var file_actors_feature_chats_folders_folders_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_chats_folders_folders_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_actors_feature_chats_folders_folders_proto_goTypes = []any{
 	(FolderRules_ChatType)(0),         // 0: kith.v1.FolderRules.ChatType
 	(*ChatFolder)(nil),                // 1: kith.v1.ChatFolder
 	(*FolderRules)(nil),               // 2: kith.v1.FolderRules
@@ -1025,7 +1025,7 @@ var file_actors_feature_folders_folders_proto_goTypes = []any{
 	(*FoldersChanged)(nil),            // 15: kith.v1.FoldersChanged
 	(*ChatFolders)(nil),               // 16: kith.v1.ChatFolders
 }
-var file_actors_feature_folders_folders_proto_depIdxs = []int32{
+var file_actors_feature_chats_folders_folders_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.ChatFolder.rules:type_name -> kith.v1.FolderRules
 	0,  // 1: kith.v1.FolderRules.chat_types:type_name -> kith.v1.FolderRules.ChatType
 	2,  // 2: kith.v1.CreateFolderRequest.rules:type_name -> kith.v1.FolderRules
@@ -1051,9 +1051,9 @@ var file_actors_feature_folders_folders_proto_depIdxs = []int32{
 	0,  // [0:6] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_folders_folders_proto_init() }
-func file_actors_feature_folders_folders_proto_init() {
-	if File_actors_feature_folders_folders_proto != nil {
+func init() { file_actors_feature_chats_folders_folders_proto_init() }
+func file_actors_feature_chats_folders_folders_proto_init() {
+	if File_actors_feature_chats_folders_folders_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1061,18 +1061,18 @@ func file_actors_feature_folders_folders_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_folders_folders_proto_rawDesc), len(file_actors_feature_folders_folders_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_folders_folders_proto_rawDesc), len(file_actors_feature_chats_folders_folders_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_folders_folders_proto_goTypes,
-		DependencyIndexes: file_actors_feature_folders_folders_proto_depIdxs,
-		EnumInfos:         file_actors_feature_folders_folders_proto_enumTypes,
-		MessageInfos:      file_actors_feature_folders_folders_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_folders_folders_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_folders_folders_proto_depIdxs,
+		EnumInfos:         file_actors_feature_chats_folders_folders_proto_enumTypes,
+		MessageInfos:      file_actors_feature_chats_folders_folders_proto_msgTypes,
 	}.Build()
-	File_actors_feature_folders_folders_proto = out.File
-	file_actors_feature_folders_folders_proto_goTypes = nil
-	file_actors_feature_folders_folders_proto_depIdxs = nil
+	File_actors_feature_chats_folders_folders_proto = out.File
+	file_actors_feature_chats_folders_folders_proto_goTypes = nil
+	file_actors_feature_chats_folders_folders_proto_depIdxs = nil
 }

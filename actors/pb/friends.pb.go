@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/friends/friends.proto
+// source: actors/feature/users/friends/friends.proto
 
 package pb
 
@@ -72,11 +72,11 @@ func (x DecideFriendRequest_Decision) String() string {
 }
 
 func (DecideFriendRequest_Decision) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_friends_friends_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_users_friends_friends_proto_enumTypes[0].Descriptor()
 }
 
 func (DecideFriendRequest_Decision) Type() protoreflect.EnumType {
-	return &file_actors_feature_friends_friends_proto_enumTypes[0]
+	return &file_actors_feature_users_friends_friends_proto_enumTypes[0]
 }
 
 func (x DecideFriendRequest_Decision) Number() protoreflect.EnumNumber {
@@ -85,7 +85,7 @@ func (x DecideFriendRequest_Decision) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DecideFriendRequest_Decision.Descriptor instead.
 func (DecideFriendRequest_Decision) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27, 0}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type FriendChanged_State int32
@@ -127,11 +127,11 @@ func (x FriendChanged_State) String() string {
 }
 
 func (FriendChanged_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_friends_friends_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_users_friends_friends_proto_enumTypes[1].Descriptor()
 }
 
 func (FriendChanged_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_friends_friends_proto_enumTypes[1]
+	return &file_actors_feature_users_friends_friends_proto_enumTypes[1]
 }
 
 func (x FriendChanged_State) Number() protoreflect.EnumNumber {
@@ -140,7 +140,7 @@ func (x FriendChanged_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FriendChanged_State.Descriptor instead.
 func (FriendChanged_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{35, 0}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type FriendRules_Rule int32
@@ -185,11 +185,11 @@ func (x FriendRules_Rule) String() string {
 }
 
 func (FriendRules_Rule) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_friends_friends_proto_enumTypes[2].Descriptor()
+	return file_actors_feature_users_friends_friends_proto_enumTypes[2].Descriptor()
 }
 
 func (FriendRules_Rule) Type() protoreflect.EnumType {
-	return &file_actors_feature_friends_friends_proto_enumTypes[2]
+	return &file_actors_feature_users_friends_friends_proto_enumTypes[2]
 }
 
 func (x FriendRules_Rule) Number() protoreflect.EnumNumber {
@@ -198,7 +198,7 @@ func (x FriendRules_Rule) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FriendRules_Rule.Descriptor instead.
 func (FriendRules_Rule) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{38, 0}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{38, 0}
 }
 
 type AddFriendRequest struct {
@@ -212,7 +212,7 @@ type AddFriendRequest struct {
 
 func (x *AddFriendRequest) Reset() {
 	*x = AddFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[0]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -224,7 +224,7 @@ func (x *AddFriendRequest) String() string {
 func (*AddFriendRequest) ProtoMessage() {}
 
 func (x *AddFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[0]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -237,7 +237,7 @@ func (x *AddFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFriendRequest.ProtoReflect.Descriptor instead.
 func (*AddFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *AddFriendRequest) GetRequestId() string {
@@ -269,7 +269,7 @@ type AddFriendResponse struct {
 
 func (x *AddFriendResponse) Reset() {
 	*x = AddFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[1]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -281,7 +281,7 @@ func (x *AddFriendResponse) String() string {
 func (*AddFriendResponse) ProtoMessage() {}
 
 func (x *AddFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[1]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -294,7 +294,7 @@ func (x *AddFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFriendResponse.ProtoReflect.Descriptor instead.
 func (*AddFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{1}
 }
 
 type CheckFriendRequest struct {
@@ -307,7 +307,7 @@ type CheckFriendRequest struct {
 
 func (x *CheckFriendRequest) Reset() {
 	*x = CheckFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[2]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -319,7 +319,7 @@ func (x *CheckFriendRequest) String() string {
 func (*CheckFriendRequest) ProtoMessage() {}
 
 func (x *CheckFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[2]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -332,7 +332,7 @@ func (x *CheckFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckFriendRequest.ProtoReflect.Descriptor instead.
 func (*CheckFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CheckFriendRequest) GetUserId() string {
@@ -361,7 +361,7 @@ type CheckFriendResponse struct {
 
 func (x *CheckFriendResponse) Reset() {
 	*x = CheckFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[3]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -373,7 +373,7 @@ func (x *CheckFriendResponse) String() string {
 func (*CheckFriendResponse) ProtoMessage() {}
 
 func (x *CheckFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[3]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -386,7 +386,7 @@ func (x *CheckFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckFriendResponse.ProtoReflect.Descriptor instead.
 func (*CheckFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CheckFriendResponse) GetFriend() bool {
@@ -426,7 +426,7 @@ type FriendRulesRequest struct {
 
 func (x *FriendRulesRequest) Reset() {
 	*x = FriendRulesRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[4]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -438,7 +438,7 @@ func (x *FriendRulesRequest) String() string {
 func (*FriendRulesRequest) ProtoMessage() {}
 
 func (x *FriendRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[4]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -451,7 +451,7 @@ func (x *FriendRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRulesRequest.ProtoReflect.Descriptor instead.
 func (*FriendRulesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FriendRulesRequest) GetUserId() string {
@@ -475,7 +475,7 @@ type FriendRulesResponse struct {
 
 func (x *FriendRulesResponse) Reset() {
 	*x = FriendRulesResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[5]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +487,7 @@ func (x *FriendRulesResponse) String() string {
 func (*FriendRulesResponse) ProtoMessage() {}
 
 func (x *FriendRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[5]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +500,7 @@ func (x *FriendRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRulesResponse.ProtoReflect.Descriptor instead.
 func (*FriendRulesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FriendRulesResponse) GetRule() FriendRules_Rule {
@@ -537,7 +537,7 @@ type SetFriendRulesRequest struct {
 
 func (x *SetFriendRulesRequest) Reset() {
 	*x = SetFriendRulesRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[6]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -549,7 +549,7 @@ func (x *SetFriendRulesRequest) String() string {
 func (*SetFriendRulesRequest) ProtoMessage() {}
 
 func (x *SetFriendRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[6]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -562,7 +562,7 @@ func (x *SetFriendRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFriendRulesRequest.ProtoReflect.Descriptor instead.
 func (*SetFriendRulesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetFriendRulesRequest) GetRequestId() string {
@@ -600,7 +600,7 @@ type FriendQuestion struct {
 
 func (x *FriendQuestion) Reset() {
 	*x = FriendQuestion{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[7]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -612,7 +612,7 @@ func (x *FriendQuestion) String() string {
 func (*FriendQuestion) ProtoMessage() {}
 
 func (x *FriendQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[7]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -625,7 +625,7 @@ func (x *FriendQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendQuestion.ProtoReflect.Descriptor instead.
 func (*FriendQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FriendQuestion) GetQuestion() string {
@@ -657,7 +657,7 @@ type SetFriendRulesResponse struct {
 
 func (x *SetFriendRulesResponse) Reset() {
 	*x = SetFriendRulesResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[8]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +669,7 @@ func (x *SetFriendRulesResponse) String() string {
 func (*SetFriendRulesResponse) ProtoMessage() {}
 
 func (x *SetFriendRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[8]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +682,7 @@ func (x *SetFriendRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFriendRulesResponse.ProtoReflect.Descriptor instead.
 func (*SetFriendRulesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{8}
 }
 
 type SendFriendRequest struct {
@@ -697,7 +697,7 @@ type SendFriendRequest struct {
 
 func (x *SendFriendRequest) Reset() {
 	*x = SendFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[9]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -709,7 +709,7 @@ func (x *SendFriendRequest) String() string {
 func (*SendFriendRequest) ProtoMessage() {}
 
 func (x *SendFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[9]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -722,7 +722,7 @@ func (x *SendFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendFriendRequest.ProtoReflect.Descriptor instead.
 func (*SendFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SendFriendRequest) GetRequestId() string {
@@ -764,7 +764,7 @@ type SendFriendResponse struct {
 
 func (x *SendFriendResponse) Reset() {
 	*x = SendFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[10]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -776,7 +776,7 @@ func (x *SendFriendResponse) String() string {
 func (*SendFriendResponse) ProtoMessage() {}
 
 func (x *SendFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[10]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -789,7 +789,7 @@ func (x *SendFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendFriendResponse.ProtoReflect.Descriptor instead.
 func (*SendFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SendFriendResponse) GetWrong() bool {
@@ -809,7 +809,7 @@ type AcceptFriendRequest struct {
 
 func (x *AcceptFriendRequest) Reset() {
 	*x = AcceptFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[11]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -821,7 +821,7 @@ func (x *AcceptFriendRequest) String() string {
 func (*AcceptFriendRequest) ProtoMessage() {}
 
 func (x *AcceptFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[11]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -834,7 +834,7 @@ func (x *AcceptFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptFriendRequest.ProtoReflect.Descriptor instead.
 func (*AcceptFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AcceptFriendRequest) GetRequestId() string {
@@ -859,7 +859,7 @@ type AcceptFriendResponse struct {
 
 func (x *AcceptFriendResponse) Reset() {
 	*x = AcceptFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[12]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -871,7 +871,7 @@ func (x *AcceptFriendResponse) String() string {
 func (*AcceptFriendResponse) ProtoMessage() {}
 
 func (x *AcceptFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[12]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -884,7 +884,7 @@ func (x *AcceptFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptFriendResponse.ProtoReflect.Descriptor instead.
 func (*AcceptFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{12}
 }
 
 type DeclineFriendRequest struct {
@@ -897,7 +897,7 @@ type DeclineFriendRequest struct {
 
 func (x *DeclineFriendRequest) Reset() {
 	*x = DeclineFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[13]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +909,7 @@ func (x *DeclineFriendRequest) String() string {
 func (*DeclineFriendRequest) ProtoMessage() {}
 
 func (x *DeclineFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[13]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +922,7 @@ func (x *DeclineFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineFriendRequest.ProtoReflect.Descriptor instead.
 func (*DeclineFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DeclineFriendRequest) GetRequestId() string {
@@ -947,7 +947,7 @@ type DeclineFriendResponse struct {
 
 func (x *DeclineFriendResponse) Reset() {
 	*x = DeclineFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[14]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -959,7 +959,7 @@ func (x *DeclineFriendResponse) String() string {
 func (*DeclineFriendResponse) ProtoMessage() {}
 
 func (x *DeclineFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[14]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -972,7 +972,7 @@ func (x *DeclineFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineFriendResponse.ProtoReflect.Descriptor instead.
 func (*DeclineFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{14}
 }
 
 type WithdrawFriendRequest struct {
@@ -985,7 +985,7 @@ type WithdrawFriendRequest struct {
 
 func (x *WithdrawFriendRequest) Reset() {
 	*x = WithdrawFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -997,7 +997,7 @@ func (x *WithdrawFriendRequest) String() string {
 func (*WithdrawFriendRequest) ProtoMessage() {}
 
 func (x *WithdrawFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1010,7 +1010,7 @@ func (x *WithdrawFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawFriendRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WithdrawFriendRequest) GetRequestId() string {
@@ -1035,7 +1035,7 @@ type WithdrawFriendResponse struct {
 
 func (x *WithdrawFriendResponse) Reset() {
 	*x = WithdrawFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1047,7 +1047,7 @@ func (x *WithdrawFriendResponse) String() string {
 func (*WithdrawFriendResponse) ProtoMessage() {}
 
 func (x *WithdrawFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1060,7 +1060,7 @@ func (x *WithdrawFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawFriendResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{16}
 }
 
 type RemoveFriendRequest struct {
@@ -1073,7 +1073,7 @@ type RemoveFriendRequest struct {
 
 func (x *RemoveFriendRequest) Reset() {
 	*x = RemoveFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1085,7 +1085,7 @@ func (x *RemoveFriendRequest) String() string {
 func (*RemoveFriendRequest) ProtoMessage() {}
 
 func (x *RemoveFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1098,7 +1098,7 @@ func (x *RemoveFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveFriendRequest.ProtoReflect.Descriptor instead.
 func (*RemoveFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RemoveFriendRequest) GetRequestId() string {
@@ -1123,7 +1123,7 @@ type RemoveFriendResponse struct {
 
 func (x *RemoveFriendResponse) Reset() {
 	*x = RemoveFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1135,7 +1135,7 @@ func (x *RemoveFriendResponse) String() string {
 func (*RemoveFriendResponse) ProtoMessage() {}
 
 func (x *RemoveFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1148,7 +1148,7 @@ func (x *RemoveFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveFriendResponse.ProtoReflect.Descriptor instead.
 func (*RemoveFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{18}
 }
 
 type TagFriendRequest struct {
@@ -1163,7 +1163,7 @@ type TagFriendRequest struct {
 
 func (x *TagFriendRequest) Reset() {
 	*x = TagFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1175,7 @@ func (x *TagFriendRequest) String() string {
 func (*TagFriendRequest) ProtoMessage() {}
 
 func (x *TagFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1188,7 @@ func (x *TagFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TagFriendRequest.ProtoReflect.Descriptor instead.
 func (*TagFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TagFriendRequest) GetRequestId() string {
@@ -1227,7 +1227,7 @@ type TagFriendResponse struct {
 
 func (x *TagFriendResponse) Reset() {
 	*x = TagFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1239,7 @@ func (x *TagFriendResponse) String() string {
 func (*TagFriendResponse) ProtoMessage() {}
 
 func (x *TagFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1252,7 @@ func (x *TagFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TagFriendResponse.ProtoReflect.Descriptor instead.
 func (*TagFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{20}
 }
 
 type ListFriendsRequest struct {
@@ -1265,7 +1265,7 @@ type ListFriendsRequest struct {
 
 func (x *ListFriendsRequest) Reset() {
 	*x = ListFriendsRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1277,7 @@ func (x *ListFriendsRequest) String() string {
 func (*ListFriendsRequest) ProtoMessage() {}
 
 func (x *ListFriendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1290,7 @@ func (x *ListFriendsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendsRequest.ProtoReflect.Descriptor instead.
 func (*ListFriendsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListFriendsRequest) GetCursor() string {
@@ -1317,7 +1317,7 @@ type ListFriendsResponse struct {
 
 func (x *ListFriendsResponse) Reset() {
 	*x = ListFriendsResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1329,7 +1329,7 @@ func (x *ListFriendsResponse) String() string {
 func (*ListFriendsResponse) ProtoMessage() {}
 
 func (x *ListFriendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1342,7 +1342,7 @@ func (x *ListFriendsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendsResponse.ProtoReflect.Descriptor instead.
 func (*ListFriendsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListFriendsResponse) GetFriends() []*Friend {
@@ -1369,7 +1369,7 @@ type ListFriendRequestsRequest struct {
 
 func (x *ListFriendRequestsRequest) Reset() {
 	*x = ListFriendRequestsRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1381,7 +1381,7 @@ func (x *ListFriendRequestsRequest) String() string {
 func (*ListFriendRequestsRequest) ProtoMessage() {}
 
 func (x *ListFriendRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1394,7 +1394,7 @@ func (x *ListFriendRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendRequestsRequest.ProtoReflect.Descriptor instead.
 func (*ListFriendRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListFriendRequestsRequest) GetCursor() string {
@@ -1421,7 +1421,7 @@ type ListFriendRequestsResponse struct {
 
 func (x *ListFriendRequestsResponse) Reset() {
 	*x = ListFriendRequestsResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1433,7 @@ func (x *ListFriendRequestsResponse) String() string {
 func (*ListFriendRequestsResponse) ProtoMessage() {}
 
 func (x *ListFriendRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1446,7 @@ func (x *ListFriendRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendRequestsResponse.ProtoReflect.Descriptor instead.
 func (*ListFriendRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListFriendRequestsResponse) GetRequests() []*PendingFriend {
@@ -1474,7 +1474,7 @@ type ApplyFriendRulesRequest struct {
 
 func (x *ApplyFriendRulesRequest) Reset() {
 	*x = ApplyFriendRulesRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1486,7 @@ func (x *ApplyFriendRulesRequest) String() string {
 func (*ApplyFriendRulesRequest) ProtoMessage() {}
 
 func (x *ApplyFriendRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1499,7 @@ func (x *ApplyFriendRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyFriendRulesRequest.ProtoReflect.Descriptor instead.
 func (*ApplyFriendRulesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ApplyFriendRulesRequest) GetUserId() string {
@@ -1536,7 +1536,7 @@ type ApplyFriendRulesResponse struct {
 
 func (x *ApplyFriendRulesResponse) Reset() {
 	*x = ApplyFriendRulesResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1548,7 @@ func (x *ApplyFriendRulesResponse) String() string {
 func (*ApplyFriendRulesResponse) ProtoMessage() {}
 
 func (x *ApplyFriendRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1561,7 @@ func (x *ApplyFriendRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyFriendRulesResponse.ProtoReflect.Descriptor instead.
 func (*ApplyFriendRulesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ApplyFriendRulesResponse) GetWrong() bool {
@@ -1611,7 +1611,7 @@ type DecideFriendRequest struct {
 
 func (x *DecideFriendRequest) Reset() {
 	*x = DecideFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1623,7 @@ func (x *DecideFriendRequest) String() string {
 func (*DecideFriendRequest) ProtoMessage() {}
 
 func (x *DecideFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1636,7 @@ func (x *DecideFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideFriendRequest.ProtoReflect.Descriptor instead.
 func (*DecideFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DecideFriendRequest) GetBy() string {
@@ -1675,7 +1675,7 @@ type DecideFriendResponse struct {
 
 func (x *DecideFriendResponse) Reset() {
 	*x = DecideFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1687,7 +1687,7 @@ func (x *DecideFriendResponse) String() string {
 func (*DecideFriendResponse) ProtoMessage() {}
 
 func (x *DecideFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1700,7 +1700,7 @@ func (x *DecideFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideFriendResponse.ProtoReflect.Descriptor instead.
 func (*DecideFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{28}
 }
 
 type SyncFriendStateRequest struct {
@@ -1716,7 +1716,7 @@ type SyncFriendStateRequest struct {
 
 func (x *SyncFriendStateRequest) Reset() {
 	*x = SyncFriendStateRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1728,7 +1728,7 @@ func (x *SyncFriendStateRequest) String() string {
 func (*SyncFriendStateRequest) ProtoMessage() {}
 
 func (x *SyncFriendStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1741,7 +1741,7 @@ func (x *SyncFriendStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncFriendStateRequest.ProtoReflect.Descriptor instead.
 func (*SyncFriendStateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SyncFriendStateRequest) GetUserId() string {
@@ -1787,7 +1787,7 @@ type SyncFriendStateResponse struct {
 
 func (x *SyncFriendStateResponse) Reset() {
 	*x = SyncFriendStateResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1799,7 +1799,7 @@ func (x *SyncFriendStateResponse) String() string {
 func (*SyncFriendStateResponse) ProtoMessage() {}
 
 func (x *SyncFriendStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1812,7 +1812,7 @@ func (x *SyncFriendStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncFriendStateResponse.ProtoReflect.Descriptor instead.
 func (*SyncFriendStateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{30}
 }
 
 type ReviewFriendsRequest struct {
@@ -1825,7 +1825,7 @@ type ReviewFriendsRequest struct {
 
 func (x *ReviewFriendsRequest) Reset() {
 	*x = ReviewFriendsRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1837,7 @@ func (x *ReviewFriendsRequest) String() string {
 func (*ReviewFriendsRequest) ProtoMessage() {}
 
 func (x *ReviewFriendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1850,7 @@ func (x *ReviewFriendsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFriendsRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFriendsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReviewFriendsRequest) GetFriends() bool {
@@ -1875,7 +1875,7 @@ type ReviewFriendsResponse struct {
 
 func (x *ReviewFriendsResponse) Reset() {
 	*x = ReviewFriendsResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1887,7 +1887,7 @@ func (x *ReviewFriendsResponse) String() string {
 func (*ReviewFriendsResponse) ProtoMessage() {}
 
 func (x *ReviewFriendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1900,7 +1900,7 @@ func (x *ReviewFriendsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFriendsResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFriendsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{32}
 }
 
 type ExpireFriendRequest struct {
@@ -1912,7 +1912,7 @@ type ExpireFriendRequest struct {
 
 func (x *ExpireFriendRequest) Reset() {
 	*x = ExpireFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1924,7 +1924,7 @@ func (x *ExpireFriendRequest) String() string {
 func (*ExpireFriendRequest) ProtoMessage() {}
 
 func (x *ExpireFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1937,7 +1937,7 @@ func (x *ExpireFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFriendRequest.ProtoReflect.Descriptor instead.
 func (*ExpireFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExpireFriendRequest) GetUser() uint64 {
@@ -1955,7 +1955,7 @@ type ExpireFriendResponse struct {
 
 func (x *ExpireFriendResponse) Reset() {
 	*x = ExpireFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1967,7 +1967,7 @@ func (x *ExpireFriendResponse) String() string {
 func (*ExpireFriendResponse) ProtoMessage() {}
 
 func (x *ExpireFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1980,7 +1980,7 @@ func (x *ExpireFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFriendResponse.ProtoReflect.Descriptor instead.
 func (*ExpireFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{34}
 }
 
 // FriendChanged is sent to a user's devices when their friendship with another user, or a request between
@@ -1995,7 +1995,7 @@ type FriendChanged struct {
 
 func (x *FriendChanged) Reset() {
 	*x = FriendChanged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2007,7 @@ func (x *FriendChanged) String() string {
 func (*FriendChanged) ProtoMessage() {}
 
 func (x *FriendChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2020,7 @@ func (x *FriendChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendChanged.ProtoReflect.Descriptor instead.
 func (*FriendChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FriendChanged) GetUserId() string {
@@ -2047,7 +2047,7 @@ type FriendRulesChanged struct {
 
 func (x *FriendRulesChanged) Reset() {
 	*x = FriendRulesChanged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2059,7 +2059,7 @@ func (x *FriendRulesChanged) String() string {
 func (*FriendRulesChanged) ProtoMessage() {}
 
 func (x *FriendRulesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2072,7 +2072,7 @@ func (x *FriendRulesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRulesChanged.ProtoReflect.Descriptor instead.
 func (*FriendRulesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{36}
 }
 
 // FriendTagged is sent to a user's devices when they change a friend's star or tags. Refetch them with
@@ -2086,7 +2086,7 @@ type FriendTagged struct {
 
 func (x *FriendTagged) Reset() {
 	*x = FriendTagged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2098,7 +2098,7 @@ func (x *FriendTagged) String() string {
 func (*FriendTagged) ProtoMessage() {}
 
 func (x *FriendTagged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2111,7 +2111,7 @@ func (x *FriendTagged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendTagged.ProtoReflect.Descriptor instead.
 func (*FriendTagged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FriendTagged) GetUserId() string {
@@ -2133,7 +2133,7 @@ type FriendRules struct {
 
 func (x *FriendRules) Reset() {
 	*x = FriendRules{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[38]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2145,7 +2145,7 @@ func (x *FriendRules) String() string {
 func (*FriendRules) ProtoMessage() {}
 
 func (x *FriendRules) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[38]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2158,7 @@ func (x *FriendRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRules.ProtoReflect.Descriptor instead.
 func (*FriendRules) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FriendRules) GetRule() FriendRules_Rule {
@@ -2197,7 +2197,7 @@ type PendingFriend struct {
 
 func (x *PendingFriend) Reset() {
 	*x = PendingFriend{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[39]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2209,7 +2209,7 @@ func (x *PendingFriend) String() string {
 func (*PendingFriend) ProtoMessage() {}
 
 func (x *PendingFriend) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[39]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2222,7 +2222,7 @@ func (x *PendingFriend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingFriend.ProtoReflect.Descriptor instead.
 func (*PendingFriend) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PendingFriend) GetUserId() string {
@@ -2277,7 +2277,7 @@ type FriendAttempts struct {
 
 func (x *FriendAttempts) Reset() {
 	*x = FriendAttempts{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[40]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2289,7 +2289,7 @@ func (x *FriendAttempts) String() string {
 func (*FriendAttempts) ProtoMessage() {}
 
 func (x *FriendAttempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[40]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2302,7 +2302,7 @@ func (x *FriendAttempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendAttempts.ProtoReflect.Descriptor instead.
 func (*FriendAttempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *FriendAttempts) GetAttempts() []*FriendAttempts_Attempt {
@@ -2327,7 +2327,7 @@ type FriendSide struct {
 
 func (x *FriendSide) Reset() {
 	*x = FriendSide{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[41]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2339,7 +2339,7 @@ func (x *FriendSide) String() string {
 func (*FriendSide) ProtoMessage() {}
 
 func (x *FriendSide) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[41]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2352,7 +2352,7 @@ func (x *FriendSide) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendSide.ProtoReflect.Descriptor instead.
 func (*FriendSide) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FriendSide) GetUserId() string {
@@ -2401,7 +2401,7 @@ type FriendRules_Question struct {
 
 func (x *FriendRules_Question) Reset() {
 	*x = FriendRules_Question{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[42]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2413,7 +2413,7 @@ func (x *FriendRules_Question) String() string {
 func (*FriendRules_Question) ProtoMessage() {}
 
 func (x *FriendRules_Question) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[42]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2426,7 +2426,7 @@ func (x *FriendRules_Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRules_Question.ProtoReflect.Descriptor instead.
 func (*FriendRules_Question) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{38, 0}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{38, 0}
 }
 
 func (x *FriendRules_Question) GetText() string {
@@ -2461,7 +2461,7 @@ type FriendAttempts_Attempt struct {
 
 func (x *FriendAttempts_Attempt) Reset() {
 	*x = FriendAttempts_Attempt{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[43]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2473,7 +2473,7 @@ func (x *FriendAttempts_Attempt) String() string {
 func (*FriendAttempts_Attempt) ProtoMessage() {}
 
 func (x *FriendAttempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[43]
+	mi := &file_actors_feature_users_friends_friends_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2486,7 +2486,7 @@ func (x *FriendAttempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendAttempts_Attempt.ProtoReflect.Descriptor instead.
 func (*FriendAttempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{40, 0}
+	return file_actors_feature_users_friends_friends_proto_rawDescGZIP(), []int{40, 0}
 }
 
 func (x *FriendAttempts_Attempt) GetUser() uint64 {
@@ -2510,11 +2510,11 @@ func (x *FriendAttempts_Attempt) GetWrong() bool {
 	return false
 }
 
-var File_actors_feature_friends_friends_proto protoreflect.FileDescriptor
+var File_actors_feature_users_friends_friends_proto protoreflect.FileDescriptor
 
-const file_actors_feature_friends_friends_proto_rawDesc = "" +
+const file_actors_feature_users_friends_friends_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/friends/friends.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"p\n" +
+	"*actors/feature/users/friends/friends.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"p\n" +
 	"\x10AddFriendRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
@@ -2713,20 +2713,20 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_friends_friends_proto_rawDescOnce sync.Once
-	file_actors_feature_friends_friends_proto_rawDescData []byte
+	file_actors_feature_users_friends_friends_proto_rawDescOnce sync.Once
+	file_actors_feature_users_friends_friends_proto_rawDescData []byte
 )
 
-func file_actors_feature_friends_friends_proto_rawDescGZIP() []byte {
-	file_actors_feature_friends_friends_proto_rawDescOnce.Do(func() {
-		file_actors_feature_friends_friends_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_friends_friends_proto_rawDesc), len(file_actors_feature_friends_friends_proto_rawDesc)))
+func file_actors_feature_users_friends_friends_proto_rawDescGZIP() []byte {
+	file_actors_feature_users_friends_friends_proto_rawDescOnce.Do(func() {
+		file_actors_feature_users_friends_friends_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_users_friends_friends_proto_rawDesc), len(file_actors_feature_users_friends_friends_proto_rawDesc)))
 	})
-	return file_actors_feature_friends_friends_proto_rawDescData
+	return file_actors_feature_users_friends_friends_proto_rawDescData
 }
 
-var file_actors_feature_friends_friends_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_friends_friends_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
-var file_actors_feature_friends_friends_proto_goTypes = []any{
+var file_actors_feature_users_friends_friends_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_users_friends_friends_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_actors_feature_users_friends_friends_proto_goTypes = []any{
 	(DecideFriendRequest_Decision)(0),  // 0: kith.v1.DecideFriendRequest.Decision
 	(FriendChanged_State)(0),           // 1: kith.v1.FriendChanged.State
 	(FriendRules_Rule)(0),              // 2: kith.v1.FriendRules.Rule
@@ -2776,7 +2776,7 @@ var file_actors_feature_friends_friends_proto_goTypes = []any{
 	(*FriendAttempts_Attempt)(nil),     // 46: kith.v1.FriendAttempts.Attempt
 	(*Friend)(nil),                     // 47: kith.v1.Friend
 }
-var file_actors_feature_friends_friends_proto_depIdxs = []int32{
+var file_actors_feature_users_friends_friends_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.FriendRulesResponse.rule:type_name -> kith.v1.FriendRules.Rule
 	2,  // 1: kith.v1.SetFriendRulesRequest.rule:type_name -> kith.v1.FriendRules.Rule
 	10, // 2: kith.v1.SetFriendRulesRequest.questions:type_name -> kith.v1.FriendQuestion
@@ -2831,9 +2831,9 @@ var file_actors_feature_friends_friends_proto_depIdxs = []int32{
 	0,  // [0:13] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_friends_friends_proto_init() }
-func file_actors_feature_friends_friends_proto_init() {
-	if File_actors_feature_friends_friends_proto != nil {
+func init() { file_actors_feature_users_friends_friends_proto_init() }
+func file_actors_feature_users_friends_friends_proto_init() {
+	if File_actors_feature_users_friends_friends_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -2842,18 +2842,18 @@ func file_actors_feature_friends_friends_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_friends_friends_proto_rawDesc), len(file_actors_feature_friends_friends_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_users_friends_friends_proto_rawDesc), len(file_actors_feature_users_friends_friends_proto_rawDesc)),
 			NumEnums:      3,
 			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_friends_friends_proto_goTypes,
-		DependencyIndexes: file_actors_feature_friends_friends_proto_depIdxs,
-		EnumInfos:         file_actors_feature_friends_friends_proto_enumTypes,
-		MessageInfos:      file_actors_feature_friends_friends_proto_msgTypes,
+		GoTypes:           file_actors_feature_users_friends_friends_proto_goTypes,
+		DependencyIndexes: file_actors_feature_users_friends_friends_proto_depIdxs,
+		EnumInfos:         file_actors_feature_users_friends_friends_proto_enumTypes,
+		MessageInfos:      file_actors_feature_users_friends_friends_proto_msgTypes,
 	}.Build()
-	File_actors_feature_friends_friends_proto = out.File
-	file_actors_feature_friends_friends_proto_goTypes = nil
-	file_actors_feature_friends_friends_proto_depIdxs = nil
+	File_actors_feature_users_friends_friends_proto = out.File
+	file_actors_feature_users_friends_friends_proto_goTypes = nil
+	file_actors_feature_users_friends_friends_proto_depIdxs = nil
 }

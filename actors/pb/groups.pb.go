@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/groups/groups.proto
+// source: actors/feature/chats/groups/groups.proto
 
 package pb
 
@@ -46,7 +46,7 @@ type CreateGroupRequest struct {
 
 func (x *CreateGroupRequest) Reset() {
 	*x = CreateGroupRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -58,7 +58,7 @@ func (x *CreateGroupRequest) String() string {
 func (*CreateGroupRequest) ProtoMessage() {}
 
 func (x *CreateGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -71,7 +71,7 @@ func (x *CreateGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateGroupRequest.ProtoReflect.Descriptor instead.
 func (*CreateGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CreateGroupRequest) GetRequestId() string {
@@ -170,7 +170,7 @@ type CreateGroupResponse struct {
 
 func (x *CreateGroupResponse) Reset() {
 	*x = CreateGroupResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -182,7 +182,7 @@ func (x *CreateGroupResponse) String() string {
 func (*CreateGroupResponse) ProtoMessage() {}
 
 func (x *CreateGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -195,7 +195,7 @@ func (x *CreateGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateGroupResponse.ProtoReflect.Descriptor instead.
 func (*CreateGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *CreateGroupResponse) GetConversationId() uint64 {
@@ -236,7 +236,7 @@ type PreviewInviteLinkRequest struct {
 
 func (x *PreviewInviteLinkRequest) Reset() {
 	*x = PreviewInviteLinkRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -248,7 +248,7 @@ func (x *PreviewInviteLinkRequest) String() string {
 func (*PreviewInviteLinkRequest) ProtoMessage() {}
 
 func (x *PreviewInviteLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -261,7 +261,7 @@ func (x *PreviewInviteLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewInviteLinkRequest.ProtoReflect.Descriptor instead.
 func (*PreviewInviteLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PreviewInviteLinkRequest) GetConversationId() uint64 {
@@ -288,7 +288,7 @@ type GetGroupRequest struct {
 
 func (x *GetGroupRequest) Reset() {
 	*x = GetGroupRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -300,7 +300,7 @@ func (x *GetGroupRequest) String() string {
 func (*GetGroupRequest) ProtoMessage() {}
 
 func (x *GetGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -313,7 +313,7 @@ func (x *GetGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetGroupRequest.ProtoReflect.Descriptor instead.
 func (*GetGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetGroupRequest) GetConversationId() uint64 {
@@ -373,7 +373,7 @@ type GetGroupResponse struct {
 
 func (x *GetGroupResponse) Reset() {
 	*x = GetGroupResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -385,7 +385,7 @@ func (x *GetGroupResponse) String() string {
 func (*GetGroupResponse) ProtoMessage() {}
 
 func (x *GetGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -398,7 +398,7 @@ func (x *GetGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetGroupResponse.ProtoReflect.Descriptor instead.
 func (*GetGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetGroupResponse) GetConversationId() uint64 {
@@ -608,7 +608,7 @@ type GroupActivityRequest struct {
 
 func (x *GroupActivityRequest) Reset() {
 	*x = GroupActivityRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +620,7 @@ func (x *GroupActivityRequest) String() string {
 func (*GroupActivityRequest) ProtoMessage() {}
 
 func (x *GroupActivityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +633,7 @@ func (x *GroupActivityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupActivityRequest.ProtoReflect.Descriptor instead.
 func (*GroupActivityRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GroupActivityRequest) GetConversationId() uint64 {
@@ -667,7 +667,7 @@ type GroupActivityResponse struct {
 
 func (x *GroupActivityResponse) Reset() {
 	*x = GroupActivityResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +679,7 @@ func (x *GroupActivityResponse) String() string {
 func (*GroupActivityResponse) ProtoMessage() {}
 
 func (x *GroupActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +692,7 @@ func (x *GroupActivityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupActivityResponse.ProtoReflect.Descriptor instead.
 func (*GroupActivityResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GroupActivityResponse) GetItems() []*GroupActivity {
@@ -720,7 +720,7 @@ type SetGroupUsernameRequest struct {
 
 func (x *SetGroupUsernameRequest) Reset() {
 	*x = SetGroupUsernameRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +732,7 @@ func (x *SetGroupUsernameRequest) String() string {
 func (*SetGroupUsernameRequest) ProtoMessage() {}
 
 func (x *SetGroupUsernameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +745,7 @@ func (x *SetGroupUsernameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroupUsernameRequest.ProtoReflect.Descriptor instead.
 func (*SetGroupUsernameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SetGroupUsernameRequest) GetConversationId() uint64 {
@@ -777,7 +777,7 @@ type SetGroupUsernameResponse struct {
 
 func (x *SetGroupUsernameResponse) Reset() {
 	*x = SetGroupUsernameResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -789,7 +789,7 @@ func (x *SetGroupUsernameResponse) String() string {
 func (*SetGroupUsernameResponse) ProtoMessage() {}
 
 func (x *SetGroupUsernameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -802,7 +802,7 @@ func (x *SetGroupUsernameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroupUsernameResponse.ProtoReflect.Descriptor instead.
 func (*SetGroupUsernameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{8}
 }
 
 type GroupUsernameLostRequest struct {
@@ -814,7 +814,7 @@ type GroupUsernameLostRequest struct {
 
 func (x *GroupUsernameLostRequest) Reset() {
 	*x = GroupUsernameLostRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -826,7 +826,7 @@ func (x *GroupUsernameLostRequest) String() string {
 func (*GroupUsernameLostRequest) ProtoMessage() {}
 
 func (x *GroupUsernameLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -839,7 +839,7 @@ func (x *GroupUsernameLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupUsernameLostRequest.ProtoReflect.Descriptor instead.
 func (*GroupUsernameLostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GroupUsernameLostRequest) GetUsername() string {
@@ -857,7 +857,7 @@ type GroupUsernameLostResponse struct {
 
 func (x *GroupUsernameLostResponse) Reset() {
 	*x = GroupUsernameLostResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +869,7 @@ func (x *GroupUsernameLostResponse) String() string {
 func (*GroupUsernameLostResponse) ProtoMessage() {}
 
 func (x *GroupUsernameLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +882,7 @@ func (x *GroupUsernameLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupUsernameLostResponse.ProtoReflect.Descriptor instead.
 func (*GroupUsernameLostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{10}
 }
 
 // GroupMembersRequest selects a page of members, in a stable but arbitrary order. In a channel,
@@ -899,7 +899,7 @@ type GroupMembersRequest struct {
 
 func (x *GroupMembersRequest) Reset() {
 	*x = GroupMembersRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +911,7 @@ func (x *GroupMembersRequest) String() string {
 func (*GroupMembersRequest) ProtoMessage() {}
 
 func (x *GroupMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +924,7 @@ func (x *GroupMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMembersRequest.ProtoReflect.Descriptor instead.
 func (*GroupMembersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GroupMembersRequest) GetConversationId() uint64 {
@@ -965,7 +965,7 @@ type GroupMembersResponse struct {
 
 func (x *GroupMembersResponse) Reset() {
 	*x = GroupMembersResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -977,7 +977,7 @@ func (x *GroupMembersResponse) String() string {
 func (*GroupMembersResponse) ProtoMessage() {}
 
 func (x *GroupMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -990,7 +990,7 @@ func (x *GroupMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMembersResponse.ProtoReflect.Descriptor instead.
 func (*GroupMembersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GroupMembersResponse) GetMembers() []*GroupMember {
@@ -1033,7 +1033,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1045,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1058,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GroupMember) GetUserId() string {
@@ -1148,7 +1148,7 @@ type GetGroupMembersRequest struct {
 
 func (x *GetGroupMembersRequest) Reset() {
 	*x = GetGroupMembersRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1160,7 @@ func (x *GetGroupMembersRequest) String() string {
 func (*GetGroupMembersRequest) ProtoMessage() {}
 
 func (x *GetGroupMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1173,7 @@ func (x *GetGroupMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetGroupMembersRequest.ProtoReflect.Descriptor instead.
 func (*GetGroupMembersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetGroupMembersRequest) GetConversationId() uint64 {
@@ -1199,7 +1199,7 @@ type GetGroupMembersResponse struct {
 
 func (x *GetGroupMembersResponse) Reset() {
 	*x = GetGroupMembersResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1211,7 +1211,7 @@ func (x *GetGroupMembersResponse) String() string {
 func (*GetGroupMembersResponse) ProtoMessage() {}
 
 func (x *GetGroupMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1224,7 @@ func (x *GetGroupMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetGroupMembersResponse.ProtoReflect.Descriptor instead.
 func (*GetGroupMembersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetGroupMembersResponse) GetMembers() []*GroupMember {
@@ -1250,7 +1250,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1262,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1275,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *InviteRequest) GetConversationId() uint64 {
@@ -1321,7 +1321,7 @@ type InviteResponse struct {
 
 func (x *InviteResponse) Reset() {
 	*x = InviteResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1333,7 @@ func (x *InviteResponse) String() string {
 func (*InviteResponse) ProtoMessage() {}
 
 func (x *InviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1346,7 @@ func (x *InviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteResponse.ProtoReflect.Descriptor instead.
 func (*InviteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *InviteResponse) GetUserIds() []string {
@@ -1381,7 +1381,7 @@ type AddGroupMembersRequest struct {
 
 func (x *AddGroupMembersRequest) Reset() {
 	*x = AddGroupMembersRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1393,7 +1393,7 @@ func (x *AddGroupMembersRequest) String() string {
 func (*AddGroupMembersRequest) ProtoMessage() {}
 
 func (x *AddGroupMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1406,7 +1406,7 @@ func (x *AddGroupMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddGroupMembersRequest.ProtoReflect.Descriptor instead.
 func (*AddGroupMembersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AddGroupMembersRequest) GetConversationId() uint64 {
@@ -1439,7 +1439,7 @@ type AddGroupMembersResponse struct {
 
 func (x *AddGroupMembersResponse) Reset() {
 	*x = AddGroupMembersResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1451,7 @@ func (x *AddGroupMembersResponse) String() string {
 func (*AddGroupMembersResponse) ProtoMessage() {}
 
 func (x *AddGroupMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1464,7 @@ func (x *AddGroupMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddGroupMembersResponse.ProtoReflect.Descriptor instead.
 func (*AddGroupMembersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AddGroupMembersResponse) GetUserIds() []string {
@@ -1485,7 +1485,7 @@ type JoinedGroupsRequest struct {
 
 func (x *JoinedGroupsRequest) Reset() {
 	*x = JoinedGroupsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1497,7 +1497,7 @@ func (x *JoinedGroupsRequest) String() string {
 func (*JoinedGroupsRequest) ProtoMessage() {}
 
 func (x *JoinedGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1510,7 +1510,7 @@ func (x *JoinedGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinedGroupsRequest.ProtoReflect.Descriptor instead.
 func (*JoinedGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JoinedGroupsRequest) GetUserId() string {
@@ -1544,7 +1544,7 @@ type JoinedGroupsResponse struct {
 
 func (x *JoinedGroupsResponse) Reset() {
 	*x = JoinedGroupsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1556,7 +1556,7 @@ func (x *JoinedGroupsResponse) String() string {
 func (*JoinedGroupsResponse) ProtoMessage() {}
 
 func (x *JoinedGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1569,7 +1569,7 @@ func (x *JoinedGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinedGroupsResponse.ProtoReflect.Descriptor instead.
 func (*JoinedGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JoinedGroupsResponse) GetGroups() []*JoinedGroup {
@@ -1596,7 +1596,7 @@ type JoinedGroup struct {
 
 func (x *JoinedGroup) Reset() {
 	*x = JoinedGroup{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +1608,7 @@ func (x *JoinedGroup) String() string {
 func (*JoinedGroup) ProtoMessage() {}
 
 func (x *JoinedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +1621,7 @@ func (x *JoinedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinedGroup.ProtoReflect.Descriptor instead.
 func (*JoinedGroup) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JoinedGroup) GetConversationId() uint64 {
@@ -1653,7 +1653,7 @@ type InviteAllRequest struct {
 
 func (x *InviteAllRequest) Reset() {
 	*x = InviteAllRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1665,7 +1665,7 @@ func (x *InviteAllRequest) String() string {
 func (*InviteAllRequest) ProtoMessage() {}
 
 func (x *InviteAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1678,7 +1678,7 @@ func (x *InviteAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteAllRequest.ProtoReflect.Descriptor instead.
 func (*InviteAllRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *InviteAllRequest) GetConversationId() uint64 {
@@ -1721,7 +1721,7 @@ type InviteAllResponse struct {
 
 func (x *InviteAllResponse) Reset() {
 	*x = InviteAllResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1733,7 +1733,7 @@ func (x *InviteAllResponse) String() string {
 func (*InviteAllResponse) ProtoMessage() {}
 
 func (x *InviteAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1746,7 +1746,7 @@ func (x *InviteAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteAllResponse.ProtoReflect.Descriptor instead.
 func (*InviteAllResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *InviteAllResponse) GetUserIds() []string {
@@ -1786,7 +1786,7 @@ type AddedByRequest struct {
 
 func (x *AddedByRequest) Reset() {
 	*x = AddedByRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1798,7 +1798,7 @@ func (x *AddedByRequest) String() string {
 func (*AddedByRequest) ProtoMessage() {}
 
 func (x *AddedByRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1811,7 +1811,7 @@ func (x *AddedByRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddedByRequest.ProtoReflect.Descriptor instead.
 func (*AddedByRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AddedByRequest) GetUserId() string {
@@ -1830,7 +1830,7 @@ type AddedByResponse struct {
 
 func (x *AddedByResponse) Reset() {
 	*x = AddedByResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1842,7 +1842,7 @@ func (x *AddedByResponse) String() string {
 func (*AddedByResponse) ProtoMessage() {}
 
 func (x *AddedByResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1855,7 +1855,7 @@ func (x *AddedByResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddedByResponse.ProtoReflect.Descriptor instead.
 func (*AddedByResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AddedByResponse) GetConversationIds() []uint64 {
@@ -1874,7 +1874,7 @@ type VoidInvitationsRequest struct {
 
 func (x *VoidInvitationsRequest) Reset() {
 	*x = VoidInvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1886,7 +1886,7 @@ func (x *VoidInvitationsRequest) String() string {
 func (*VoidInvitationsRequest) ProtoMessage() {}
 
 func (x *VoidInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1899,7 +1899,7 @@ func (x *VoidInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*VoidInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *VoidInvitationsRequest) GetAfter() uint64 {
@@ -1917,7 +1917,7 @@ type VoidInvitationsResponse struct {
 
 func (x *VoidInvitationsResponse) Reset() {
 	*x = VoidInvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +1929,7 @@ func (x *VoidInvitationsResponse) String() string {
 func (*VoidInvitationsResponse) ProtoMessage() {}
 
 func (x *VoidInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +1942,7 @@ func (x *VoidInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*VoidInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{28}
 }
 
 type InvitationsRequest struct {
@@ -1953,7 +1953,7 @@ type InvitationsRequest struct {
 
 func (x *InvitationsRequest) Reset() {
 	*x = InvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +1965,7 @@ func (x *InvitationsRequest) String() string {
 func (*InvitationsRequest) ProtoMessage() {}
 
 func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +1978,7 @@ func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{29}
 }
 
 // InvitationsResponse lists the invitations, sorted by conversation ID.
@@ -1991,7 +1991,7 @@ type InvitationsResponse struct {
 
 func (x *InvitationsResponse) Reset() {
 	*x = InvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2003,7 +2003,7 @@ func (x *InvitationsResponse) String() string {
 func (*InvitationsResponse) ProtoMessage() {}
 
 func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2016,7 +2016,7 @@ func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *InvitationsResponse) GetInvitations() []*Invitation {
@@ -2036,7 +2036,7 @@ type DeclineInvitationRequest struct {
 
 func (x *DeclineInvitationRequest) Reset() {
 	*x = DeclineInvitationRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2048,7 +2048,7 @@ func (x *DeclineInvitationRequest) String() string {
 func (*DeclineInvitationRequest) ProtoMessage() {}
 
 func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +2061,7 @@ func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationRequest.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeclineInvitationRequest) GetConversationId() uint64 {
@@ -2086,7 +2086,7 @@ type DeclineInvitationResponse struct {
 
 func (x *DeclineInvitationResponse) Reset() {
 	*x = DeclineInvitationResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2098,7 +2098,7 @@ func (x *DeclineInvitationResponse) String() string {
 func (*DeclineInvitationResponse) ProtoMessage() {}
 
 func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2111,7 +2111,7 @@ func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationResponse.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{32}
 }
 
 type MayAddRequest struct {
@@ -2125,7 +2125,7 @@ type MayAddRequest struct {
 
 func (x *MayAddRequest) Reset() {
 	*x = MayAddRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2137,7 +2137,7 @@ func (x *MayAddRequest) String() string {
 func (*MayAddRequest) ProtoMessage() {}
 
 func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2150,7 +2150,7 @@ func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddRequest.ProtoReflect.Descriptor instead.
 func (*MayAddRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *MayAddRequest) GetUserId() string {
@@ -2183,7 +2183,7 @@ type MayAddResponse struct {
 
 func (x *MayAddResponse) Reset() {
 	*x = MayAddResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2195,7 +2195,7 @@ func (x *MayAddResponse) String() string {
 func (*MayAddResponse) ProtoMessage() {}
 
 func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2208,7 +2208,7 @@ func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddResponse.ProtoReflect.Descriptor instead.
 func (*MayAddResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *MayAddResponse) GetYes() bool {
@@ -2228,7 +2228,7 @@ type InvitedRequest struct {
 
 func (x *InvitedRequest) Reset() {
 	*x = InvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2240,7 +2240,7 @@ func (x *InvitedRequest) String() string {
 func (*InvitedRequest) ProtoMessage() {}
 
 func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2253,7 +2253,7 @@ func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedRequest.ProtoReflect.Descriptor instead.
 func (*InvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *InvitedRequest) GetConversationId() uint64 {
@@ -2278,7 +2278,7 @@ type InvitedResponse struct {
 
 func (x *InvitedResponse) Reset() {
 	*x = InvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2290,7 @@ func (x *InvitedResponse) String() string {
 func (*InvitedResponse) ProtoMessage() {}
 
 func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2303,7 @@ func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedResponse.ProtoReflect.Descriptor instead.
 func (*InvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{36}
 }
 
 type UninvitedRequest struct {
@@ -2316,7 +2316,7 @@ type UninvitedRequest struct {
 
 func (x *UninvitedRequest) Reset() {
 	*x = UninvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2328,7 +2328,7 @@ func (x *UninvitedRequest) String() string {
 func (*UninvitedRequest) ProtoMessage() {}
 
 func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2341,7 +2341,7 @@ func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedRequest.ProtoReflect.Descriptor instead.
 func (*UninvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *UninvitedRequest) GetConversationId() uint64 {
@@ -2366,7 +2366,7 @@ type UninvitedResponse struct {
 
 func (x *UninvitedResponse) Reset() {
 	*x = UninvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2378,7 @@ func (x *UninvitedResponse) String() string {
 func (*UninvitedResponse) ProtoMessage() {}
 
 func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2391,7 @@ func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedResponse.ProtoReflect.Descriptor instead.
 func (*UninvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{38}
 }
 
 type InvitationEndsRequest struct {
@@ -2403,7 +2403,7 @@ type InvitationEndsRequest struct {
 
 func (x *InvitationEndsRequest) Reset() {
 	*x = InvitationEndsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2415,7 +2415,7 @@ func (x *InvitationEndsRequest) String() string {
 func (*InvitationEndsRequest) ProtoMessage() {}
 
 func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2428,7 +2428,7 @@ func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationEndsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *InvitationEndsRequest) GetUserId() string {
@@ -2446,7 +2446,7 @@ type InvitationEndsResponse struct {
 
 func (x *InvitationEndsResponse) Reset() {
 	*x = InvitationEndsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2458,7 +2458,7 @@ func (x *InvitationEndsResponse) String() string {
 func (*InvitationEndsResponse) ProtoMessage() {}
 
 func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2471,7 +2471,7 @@ func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationEndsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{40}
 }
 
 type JoinRequest struct {
@@ -2485,7 +2485,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2497,7 +2497,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2510,7 +2510,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *JoinRequest) GetConversationId() uint64 {
@@ -2542,7 +2542,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2554,7 +2554,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2567,7 +2567,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{42}
 }
 
 type LeaveRequest struct {
@@ -2580,7 +2580,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2592,7 +2592,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2605,7 +2605,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LeaveRequest) GetConversationId() uint64 {
@@ -2630,7 +2630,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2642,7 +2642,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2655,7 +2655,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{44}
 }
 
 // RemoveRequest removes and bans a user. The ban lasts until it expires, or until a member with the BAN
@@ -2678,7 +2678,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2690,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2703,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RemoveRequest) GetConversationId() uint64 {
@@ -2756,7 +2756,7 @@ type RemoveResponse struct {
 
 func (x *RemoveResponse) Reset() {
 	*x = RemoveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2768,7 +2768,7 @@ func (x *RemoveResponse) String() string {
 func (*RemoveResponse) ProtoMessage() {}
 
 func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2781,7 +2781,7 @@ func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveResponse.ProtoReflect.Descriptor instead.
 func (*RemoveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{46}
 }
 
 type BansRequest struct {
@@ -2795,7 +2795,7 @@ type BansRequest struct {
 
 func (x *BansRequest) Reset() {
 	*x = BansRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2807,7 +2807,7 @@ func (x *BansRequest) String() string {
 func (*BansRequest) ProtoMessage() {}
 
 func (x *BansRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2820,7 +2820,7 @@ func (x *BansRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansRequest.ProtoReflect.Descriptor instead.
 func (*BansRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BansRequest) GetConversationId() uint64 {
@@ -2854,7 +2854,7 @@ type BansResponse struct {
 
 func (x *BansResponse) Reset() {
 	*x = BansResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +2866,7 @@ func (x *BansResponse) String() string {
 func (*BansResponse) ProtoMessage() {}
 
 func (x *BansResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +2879,7 @@ func (x *BansResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansResponse.ProtoReflect.Descriptor instead.
 func (*BansResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BansResponse) GetUsers() []*BannedUser {
@@ -2908,7 +2908,7 @@ type BannedUser struct {
 
 func (x *BannedUser) Reset() {
 	*x = BannedUser{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2920,7 +2920,7 @@ func (x *BannedUser) String() string {
 func (*BannedUser) ProtoMessage() {}
 
 func (x *BannedUser) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2933,7 +2933,7 @@ func (x *BannedUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BannedUser.ProtoReflect.Descriptor instead.
 func (*BannedUser) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BannedUser) GetUserId() string {
@@ -2975,7 +2975,7 @@ type UnbanRequest struct {
 
 func (x *UnbanRequest) Reset() {
 	*x = UnbanRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2987,7 +2987,7 @@ func (x *UnbanRequest) String() string {
 func (*UnbanRequest) ProtoMessage() {}
 
 func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3000,7 +3000,7 @@ func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanRequest.ProtoReflect.Descriptor instead.
 func (*UnbanRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *UnbanRequest) GetConversationId() uint64 {
@@ -3032,7 +3032,7 @@ type UnbanResponse struct {
 
 func (x *UnbanResponse) Reset() {
 	*x = UnbanResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3044,7 +3044,7 @@ func (x *UnbanResponse) String() string {
 func (*UnbanResponse) ProtoMessage() {}
 
 func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3057,7 +3057,7 @@ func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanResponse.ProtoReflect.Descriptor instead.
 func (*UnbanResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{51}
 }
 
 // SetRoleRequest promotes or demotes a member. Setting `role` to OWNER transfers ownership.
@@ -3073,7 +3073,7 @@ type SetRoleRequest struct {
 
 func (x *SetRoleRequest) Reset() {
 	*x = SetRoleRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3085,7 +3085,7 @@ func (x *SetRoleRequest) String() string {
 func (*SetRoleRequest) ProtoMessage() {}
 
 func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3098,7 +3098,7 @@ func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleRequest.ProtoReflect.Descriptor instead.
 func (*SetRoleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SetRoleRequest) GetConversationId() uint64 {
@@ -3137,7 +3137,7 @@ type SetRoleResponse struct {
 
 func (x *SetRoleResponse) Reset() {
 	*x = SetRoleResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3149,7 +3149,7 @@ func (x *SetRoleResponse) String() string {
 func (*SetRoleResponse) ProtoMessage() {}
 
 func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3162,7 +3162,7 @@ func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleResponse.ProtoReflect.Descriptor instead.
 func (*SetRoleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{53}
 }
 
 // ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
@@ -3190,7 +3190,7 @@ type ChangeGroupRequest struct {
 
 func (x *ChangeGroupRequest) Reset() {
 	*x = ChangeGroupRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3202,7 +3202,7 @@ func (x *ChangeGroupRequest) String() string {
 func (*ChangeGroupRequest) ProtoMessage() {}
 
 func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3215,7 +3215,7 @@ func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupRequest.ProtoReflect.Descriptor instead.
 func (*ChangeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ChangeGroupRequest) GetConversationId() uint64 {
@@ -3310,7 +3310,7 @@ type ChangeGroupResponse struct {
 
 func (x *ChangeGroupResponse) Reset() {
 	*x = ChangeGroupResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3322,7 +3322,7 @@ func (x *ChangeGroupResponse) String() string {
 func (*ChangeGroupResponse) ProtoMessage() {}
 
 func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3335,7 +3335,7 @@ func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupResponse.ProtoReflect.Descriptor instead.
 func (*ChangeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
 // DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
@@ -3350,7 +3350,7 @@ type DissolveRequest struct {
 
 func (x *DissolveRequest) Reset() {
 	*x = DissolveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3362,7 +3362,7 @@ func (x *DissolveRequest) String() string {
 func (*DissolveRequest) ProtoMessage() {}
 
 func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3375,7 +3375,7 @@ func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveRequest.ProtoReflect.Descriptor instead.
 func (*DissolveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DissolveRequest) GetConversationId() uint64 {
@@ -3400,7 +3400,7 @@ type DissolveResponse struct {
 
 func (x *DissolveResponse) Reset() {
 	*x = DissolveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3412,7 +3412,7 @@ func (x *DissolveResponse) String() string {
 func (*DissolveResponse) ProtoMessage() {}
 
 func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3425,7 +3425,7 @@ func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveResponse.ProtoReflect.Descriptor instead.
 func (*DissolveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
 type MemberIdsRequest struct {
@@ -3439,7 +3439,7 @@ type MemberIdsRequest struct {
 
 func (x *MemberIdsRequest) Reset() {
 	*x = MemberIdsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3451,7 +3451,7 @@ func (x *MemberIdsRequest) String() string {
 func (*MemberIdsRequest) ProtoMessage() {}
 
 func (x *MemberIdsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3464,7 +3464,7 @@ func (x *MemberIdsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberIdsRequest.ProtoReflect.Descriptor instead.
 func (*MemberIdsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MemberIdsRequest) GetConversationId() uint64 {
@@ -3498,7 +3498,7 @@ type MemberIdsResponse struct {
 
 func (x *MemberIdsResponse) Reset() {
 	*x = MemberIdsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3510,7 +3510,7 @@ func (x *MemberIdsResponse) String() string {
 func (*MemberIdsResponse) ProtoMessage() {}
 
 func (x *MemberIdsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3523,7 +3523,7 @@ func (x *MemberIdsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberIdsResponse.ProtoReflect.Descriptor instead.
 func (*MemberIdsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MemberIdsResponse) GetUserIds() []string {
@@ -3550,7 +3550,7 @@ type MembersToInviteRequest struct {
 
 func (x *MembersToInviteRequest) Reset() {
 	*x = MembersToInviteRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3562,7 +3562,7 @@ func (x *MembersToInviteRequest) String() string {
 func (*MembersToInviteRequest) ProtoMessage() {}
 
 func (x *MembersToInviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3575,7 +3575,7 @@ func (x *MembersToInviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersToInviteRequest.ProtoReflect.Descriptor instead.
 func (*MembersToInviteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MembersToInviteRequest) GetConversationId() uint64 {
@@ -3603,7 +3603,7 @@ type MembersToInviteResponse struct {
 
 func (x *MembersToInviteResponse) Reset() {
 	*x = MembersToInviteResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3615,7 +3615,7 @@ func (x *MembersToInviteResponse) String() string {
 func (*MembersToInviteResponse) ProtoMessage() {}
 
 func (x *MembersToInviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3628,7 +3628,7 @@ func (x *MembersToInviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersToInviteResponse.ProtoReflect.Descriptor instead.
 func (*MembersToInviteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MembersToInviteResponse) GetUserIds() []string {
@@ -3661,7 +3661,7 @@ type ReviewJoinedRequest struct {
 
 func (x *ReviewJoinedRequest) Reset() {
 	*x = ReviewJoinedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3673,7 +3673,7 @@ func (x *ReviewJoinedRequest) String() string {
 func (*ReviewJoinedRequest) ProtoMessage() {}
 
 func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3686,7 +3686,7 @@ func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ReviewJoinedRequest) GetCursor() string {
@@ -3704,7 +3704,7 @@ type ReviewJoinedResponse struct {
 
 func (x *ReviewJoinedResponse) Reset() {
 	*x = ReviewJoinedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +3716,7 @@ func (x *ReviewJoinedResponse) String() string {
 func (*ReviewJoinedResponse) ProtoMessage() {}
 
 func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +3729,7 @@ func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{63}
 }
 
 type ReviewAddedRequest struct {
@@ -3741,7 +3741,7 @@ type ReviewAddedRequest struct {
 
 func (x *ReviewAddedRequest) Reset() {
 	*x = ReviewAddedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3753,7 +3753,7 @@ func (x *ReviewAddedRequest) String() string {
 func (*ReviewAddedRequest) ProtoMessage() {}
 
 func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3766,7 +3766,7 @@ func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewAddedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ReviewAddedRequest) GetUserId() string {
@@ -3784,7 +3784,7 @@ type ReviewAddedResponse struct {
 
 func (x *ReviewAddedResponse) Reset() {
 	*x = ReviewAddedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3796,7 +3796,7 @@ func (x *ReviewAddedResponse) String() string {
 func (*ReviewAddedResponse) ProtoMessage() {}
 
 func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3809,7 +3809,7 @@ func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewAddedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 type UndoAddingRequest struct {
@@ -3822,7 +3822,7 @@ type UndoAddingRequest struct {
 
 func (x *UndoAddingRequest) Reset() {
 	*x = UndoAddingRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3834,7 +3834,7 @@ func (x *UndoAddingRequest) String() string {
 func (*UndoAddingRequest) ProtoMessage() {}
 
 func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3847,7 +3847,7 @@ func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingRequest.ProtoReflect.Descriptor instead.
 func (*UndoAddingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *UndoAddingRequest) GetUserId() string {
@@ -3872,7 +3872,7 @@ type UndoAddingResponse struct {
 
 func (x *UndoAddingResponse) Reset() {
 	*x = UndoAddingResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3884,7 +3884,7 @@ func (x *UndoAddingResponse) String() string {
 func (*UndoAddingResponse) ProtoMessage() {}
 
 func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3897,7 +3897,7 @@ func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingResponse.ProtoReflect.Descriptor instead.
 func (*UndoAddingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{67}
 }
 
 type RemoveMinorRequest struct {
@@ -3909,7 +3909,7 @@ type RemoveMinorRequest struct {
 
 func (x *RemoveMinorRequest) Reset() {
 	*x = RemoveMinorRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3921,7 +3921,7 @@ func (x *RemoveMinorRequest) String() string {
 func (*RemoveMinorRequest) ProtoMessage() {}
 
 func (x *RemoveMinorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3934,7 +3934,7 @@ func (x *RemoveMinorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMinorRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMinorRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RemoveMinorRequest) GetUserId() string {
@@ -3952,7 +3952,7 @@ type RemoveMinorResponse struct {
 
 func (x *RemoveMinorResponse) Reset() {
 	*x = RemoveMinorResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3964,7 +3964,7 @@ func (x *RemoveMinorResponse) String() string {
 func (*RemoveMinorResponse) ProtoMessage() {}
 
 func (x *RemoveMinorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3977,7 +3977,7 @@ func (x *RemoveMinorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMinorResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMinorResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{69}
 }
 
 type EvictRequest struct {
@@ -3990,7 +3990,7 @@ type EvictRequest struct {
 
 func (x *EvictRequest) Reset() {
 	*x = EvictRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4002,7 +4002,7 @@ func (x *EvictRequest) String() string {
 func (*EvictRequest) ProtoMessage() {}
 
 func (x *EvictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4015,7 +4015,7 @@ func (x *EvictRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictRequest.ProtoReflect.Descriptor instead.
 func (*EvictRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *EvictRequest) GetUser() uint64 {
@@ -4040,7 +4040,7 @@ type EvictResponse struct {
 
 func (x *EvictResponse) Reset() {
 	*x = EvictResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4052,7 +4052,7 @@ func (x *EvictResponse) String() string {
 func (*EvictResponse) ProtoMessage() {}
 
 func (x *EvictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4065,7 +4065,7 @@ func (x *EvictResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictResponse.ProtoReflect.Descriptor instead.
 func (*EvictResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{71}
 }
 
 type DisbandRequest struct {
@@ -4076,7 +4076,7 @@ type DisbandRequest struct {
 
 func (x *DisbandRequest) Reset() {
 	*x = DisbandRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4088,7 +4088,7 @@ func (x *DisbandRequest) String() string {
 func (*DisbandRequest) ProtoMessage() {}
 
 func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4101,7 +4101,7 @@ func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandRequest.ProtoReflect.Descriptor instead.
 func (*DisbandRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{72}
 }
 
 type DisbandResponse struct {
@@ -4112,7 +4112,7 @@ type DisbandResponse struct {
 
 func (x *DisbandResponse) Reset() {
 	*x = DisbandResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4124,7 +4124,7 @@ func (x *DisbandResponse) String() string {
 func (*DisbandResponse) ProtoMessage() {}
 
 func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4137,7 +4137,7 @@ func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandResponse.ProtoReflect.Descriptor instead.
 func (*DisbandResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{73}
 }
 
 type DissolvePageRequest struct {
@@ -4149,7 +4149,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4161,7 +4161,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4174,7 +4174,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -4192,7 +4192,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4204,7 +4204,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4217,7 +4217,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{75}
 }
 
 // GroupCreated is the first event of a group.
@@ -4230,7 +4230,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4242,7 +4242,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4255,7 +4255,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -4277,7 +4277,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4289,7 +4289,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4302,7 +4302,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -4322,7 +4322,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4334,7 +4334,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4347,7 +4347,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -4368,7 +4368,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4380,7 +4380,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4393,7 +4393,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -4415,7 +4415,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4427,7 +4427,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4440,7 +4440,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -4476,7 +4476,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[81]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4488,7 +4488,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[81]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4501,7 +4501,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -4577,7 +4577,7 @@ type GroupPhotoChanged struct {
 
 func (x *GroupPhotoChanged) Reset() {
 	*x = GroupPhotoChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[82]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4589,7 +4589,7 @@ func (x *GroupPhotoChanged) String() string {
 func (*GroupPhotoChanged) ProtoMessage() {}
 
 func (x *GroupPhotoChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[82]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4602,7 +4602,7 @@ func (x *GroupPhotoChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPhotoChanged.ProtoReflect.Descriptor instead.
 func (*GroupPhotoChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{82}
 }
 
 // GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event.
@@ -4614,7 +4614,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[83]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4626,7 +4626,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[83]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4639,7 +4639,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{83}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{83}
 }
 
 // MembersJoined is sent instead of MemberJoined when several users are added at once.
@@ -4652,7 +4652,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[84]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4664,7 +4664,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[84]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4677,7 +4677,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{84}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -4697,7 +4697,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[85]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4709,7 +4709,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[85]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4722,7 +4722,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{85}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -4743,7 +4743,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[86]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4755,7 +4755,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[86]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4768,7 +4768,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{86}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -4792,7 +4792,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[87]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4804,7 +4804,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[87]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4817,7 +4817,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{87}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Ban) GetUserId() string {
@@ -4861,7 +4861,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[88]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4873,7 +4873,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[88]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4886,7 +4886,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{88}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -4929,7 +4929,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[89]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4941,7 +4941,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[89]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4954,7 +4954,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{89}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -4989,7 +4989,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[90]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5001,7 +5001,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[90]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5014,7 +5014,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{90}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -5042,7 +5042,7 @@ type GroupAddQuota struct {
 
 func (x *GroupAddQuota) Reset() {
 	*x = GroupAddQuota{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[91]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5054,7 +5054,7 @@ func (x *GroupAddQuota) String() string {
 func (*GroupAddQuota) ProtoMessage() {}
 
 func (x *GroupAddQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[91]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5067,7 +5067,7 @@ func (x *GroupAddQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupAddQuota.ProtoReflect.Descriptor instead.
 func (*GroupAddQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{91}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *GroupAddQuota) GetAddedUntil() int64 {
@@ -5088,7 +5088,7 @@ type ChannelInviteQuota struct {
 
 func (x *ChannelInviteQuota) Reset() {
 	*x = ChannelInviteQuota{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[92]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5100,7 +5100,7 @@ func (x *ChannelInviteQuota) String() string {
 func (*ChannelInviteQuota) ProtoMessage() {}
 
 func (x *ChannelInviteQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[92]
+	mi := &file_actors_feature_chats_groups_groups_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5113,7 +5113,7 @@ func (x *ChannelInviteQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelInviteQuota.ProtoReflect.Descriptor instead.
 func (*ChannelInviteQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{92}
+	return file_actors_feature_chats_groups_groups_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ChannelInviteQuota) GetCountsUntil() int64 {
@@ -5123,11 +5123,11 @@ func (x *ChannelInviteQuota) GetCountsUntil() int64 {
 	return 0
 }
 
-var File_actors_feature_groups_groups_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_groups_groups_proto protoreflect.FileDescriptor
 
-const file_actors_feature_groups_groups_proto_rawDesc = "" +
+const file_actors_feature_chats_groups_groups_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a\"actors/conversation/activity.proto\x1a&actors/conversation/conversation.proto\x1a+actors/feature/directs/personal_links.proto\x1a(actors/feature/directory/directory.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xd5\x03\n" +
+	"(actors/feature/chats/groups/groups.proto\x12\akith.v1\x1a\"actors/conversation/activity.proto\x1a&actors/conversation/conversation.proto\x1a1actors/feature/chats/directs/personal_links.proto\x1a1actors/feature/platform/directory/directory.proto\x1a,actors/feature/chats/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xd5\x03\n" +
 	"\x12CreateGroupRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
@@ -5550,19 +5550,19 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\fDissolvePage\x12\x1c.kith.v1.DissolvePageRequest\x1a\x1d.kith.v1.DissolvePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_groups_groups_proto_rawDescOnce sync.Once
-	file_actors_feature_groups_groups_proto_rawDescData []byte
+	file_actors_feature_chats_groups_groups_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_groups_groups_proto_rawDescData []byte
 )
 
-func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
-	file_actors_feature_groups_groups_proto_rawDescOnce.Do(func() {
-		file_actors_feature_groups_groups_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)))
+func file_actors_feature_chats_groups_groups_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_groups_groups_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_groups_groups_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_groups_groups_proto_rawDesc), len(file_actors_feature_chats_groups_groups_proto_rawDesc)))
 	})
-	return file_actors_feature_groups_groups_proto_rawDescData
+	return file_actors_feature_chats_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
-var file_actors_feature_groups_groups_proto_goTypes = []any{
+var file_actors_feature_chats_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_actors_feature_chats_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),          // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),         // 1: kith.v1.CreateGroupResponse
 	(*PreviewInviteLinkRequest)(nil),    // 2: kith.v1.PreviewInviteLinkRequest
@@ -5715,7 +5715,7 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*MemberStatusesResponse)(nil),      // 149: kith.v1.MemberStatusesResponse
 	(*PendingJoinRequestResponse)(nil),  // 150: kith.v1.PendingJoinRequestResponse
 }
-var file_actors_feature_groups_groups_proto_depIdxs = []int32{
+var file_actors_feature_chats_groups_groups_proto_depIdxs = []int32{
 	93,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
 	94,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
 	95,  // 2: kith.v1.CreateGroupRequest.details:type_name -> kith.v1.ChatDetails
@@ -5873,33 +5873,33 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	0,   // [0:30] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_groups_groups_proto_init() }
-func file_actors_feature_groups_groups_proto_init() {
-	if File_actors_feature_groups_groups_proto != nil {
+func init() { file_actors_feature_chats_groups_groups_proto_init() }
+func file_actors_feature_chats_groups_groups_proto_init() {
+	if File_actors_feature_chats_groups_groups_proto != nil {
 		return
 	}
 	file_actors_conversation_activity_proto_init()
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_directs_personal_links_proto_init()
-	file_actors_feature_directory_directory_proto_init()
-	file_actors_feature_groups_moderation_proto_init()
+	file_actors_feature_chats_directs_personal_links_proto_init()
+	file_actors_feature_platform_directory_directory_proto_init()
+	file_actors_feature_chats_groups_moderation_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_groups_groups_proto_msgTypes[54].OneofWrappers = []any{}
+	file_actors_feature_chats_groups_groups_proto_msgTypes[54].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_groups_groups_proto_rawDesc), len(file_actors_feature_chats_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_groups_groups_proto_goTypes,
-		DependencyIndexes: file_actors_feature_groups_groups_proto_depIdxs,
-		MessageInfos:      file_actors_feature_groups_groups_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_groups_groups_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_groups_groups_proto_depIdxs,
+		MessageInfos:      file_actors_feature_chats_groups_groups_proto_msgTypes,
 	}.Build()
-	File_actors_feature_groups_groups_proto = out.File
-	file_actors_feature_groups_groups_proto_goTypes = nil
-	file_actors_feature_groups_groups_proto_depIdxs = nil
+	File_actors_feature_chats_groups_groups_proto = out.File
+	file_actors_feature_chats_groups_groups_proto_goTypes = nil
+	file_actors_feature_chats_groups_groups_proto_depIdxs = nil
 }

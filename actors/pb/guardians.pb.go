@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/guardians/guardians.proto
+// source: actors/feature/identity/guardians/guardians.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type InviteGuardianRequest struct {
 
 func (x *InviteGuardianRequest) Reset() {
 	*x = InviteGuardianRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *InviteGuardianRequest) String() string {
 func (*InviteGuardianRequest) ProtoMessage() {}
 
 func (x *InviteGuardianRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *InviteGuardianRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteGuardianRequest.ProtoReflect.Descriptor instead.
 func (*InviteGuardianRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *InviteGuardianRequest) GetRequestId() string {
@@ -83,7 +83,7 @@ type InviteGuardianResponse struct {
 
 func (x *InviteGuardianResponse) Reset() {
 	*x = InviteGuardianResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -95,7 +95,7 @@ func (x *InviteGuardianResponse) String() string {
 func (*InviteGuardianResponse) ProtoMessage() {}
 
 func (x *InviteGuardianResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -108,7 +108,7 @@ func (x *InviteGuardianResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteGuardianResponse.ProtoReflect.Descriptor instead.
 func (*InviteGuardianResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *InviteGuardianResponse) GetCode() string {
@@ -134,7 +134,7 @@ type ShowGuardianCodeRequest struct {
 
 func (x *ShowGuardianCodeRequest) Reset() {
 	*x = ShowGuardianCodeRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -146,7 +146,7 @@ func (x *ShowGuardianCodeRequest) String() string {
 func (*ShowGuardianCodeRequest) ProtoMessage() {}
 
 func (x *ShowGuardianCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -159,7 +159,7 @@ func (x *ShowGuardianCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowGuardianCodeRequest.ProtoReflect.Descriptor instead.
 func (*ShowGuardianCodeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ShowGuardianCodeRequest) GetCode() string {
@@ -178,7 +178,7 @@ type ShowGuardianCodeResponse struct {
 
 func (x *ShowGuardianCodeResponse) Reset() {
 	*x = ShowGuardianCodeResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -190,7 +190,7 @@ func (x *ShowGuardianCodeResponse) String() string {
 func (*ShowGuardianCodeResponse) ProtoMessage() {}
 
 func (x *ShowGuardianCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -203,7 +203,7 @@ func (x *ShowGuardianCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowGuardianCodeResponse.ProtoReflect.Descriptor instead.
 func (*ShowGuardianCodeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ShowGuardianCodeResponse) GetUserId() string {
@@ -224,7 +224,7 @@ type AcceptGuardianRequest struct {
 
 func (x *AcceptGuardianRequest) Reset() {
 	*x = AcceptGuardianRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -236,7 +236,7 @@ func (x *AcceptGuardianRequest) String() string {
 func (*AcceptGuardianRequest) ProtoMessage() {}
 
 func (x *AcceptGuardianRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -249,7 +249,7 @@ func (x *AcceptGuardianRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptGuardianRequest.ProtoReflect.Descriptor instead.
 func (*AcceptGuardianRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AcceptGuardianRequest) GetRequestId() string {
@@ -282,7 +282,7 @@ type AcceptGuardianResponse struct {
 
 func (x *AcceptGuardianResponse) Reset() {
 	*x = AcceptGuardianResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -294,7 +294,7 @@ func (x *AcceptGuardianResponse) String() string {
 func (*AcceptGuardianResponse) ProtoMessage() {}
 
 func (x *AcceptGuardianResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -307,7 +307,7 @@ func (x *AcceptGuardianResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptGuardianResponse.ProtoReflect.Descriptor instead.
 func (*AcceptGuardianResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *AcceptGuardianResponse) GetUserId() string {
@@ -325,7 +325,7 @@ type ListGuardiansRequest struct {
 
 func (x *ListGuardiansRequest) Reset() {
 	*x = ListGuardiansRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -337,7 +337,7 @@ func (x *ListGuardiansRequest) String() string {
 func (*ListGuardiansRequest) ProtoMessage() {}
 
 func (x *ListGuardiansRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -350,7 +350,7 @@ func (x *ListGuardiansRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGuardiansRequest.ProtoReflect.Descriptor instead.
 func (*ListGuardiansRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{6}
 }
 
 type ListGuardiansResponse struct {
@@ -363,7 +363,7 @@ type ListGuardiansResponse struct {
 
 func (x *ListGuardiansResponse) Reset() {
 	*x = ListGuardiansResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +375,7 @@ func (x *ListGuardiansResponse) String() string {
 func (*ListGuardiansResponse) ProtoMessage() {}
 
 func (x *ListGuardiansResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +388,7 @@ func (x *ListGuardiansResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGuardiansResponse.ProtoReflect.Descriptor instead.
 func (*ListGuardiansResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListGuardiansResponse) GetGuardian() *GuardianItem {
@@ -416,7 +416,7 @@ type GuardianItem struct {
 
 func (x *GuardianItem) Reset() {
 	*x = GuardianItem{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -428,7 +428,7 @@ func (x *GuardianItem) String() string {
 func (*GuardianItem) ProtoMessage() {}
 
 func (x *GuardianItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -441,7 +441,7 @@ func (x *GuardianItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardianItem.ProtoReflect.Descriptor instead.
 func (*GuardianItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GuardianItem) GetUserId() string {
@@ -476,7 +476,7 @@ type AllowWardRequest struct {
 
 func (x *AllowWardRequest) Reset() {
 	*x = AllowWardRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -488,7 +488,7 @@ func (x *AllowWardRequest) String() string {
 func (*AllowWardRequest) ProtoMessage() {}
 
 func (x *AllowWardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -501,7 +501,7 @@ func (x *AllowWardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowWardRequest.ProtoReflect.Descriptor instead.
 func (*AllowWardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AllowWardRequest) GetRequestId() string {
@@ -533,7 +533,7 @@ type AllowWardResponse struct {
 
 func (x *AllowWardResponse) Reset() {
 	*x = AllowWardResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -545,7 +545,7 @@ func (x *AllowWardResponse) String() string {
 func (*AllowWardResponse) ProtoMessage() {}
 
 func (x *AllowWardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -558,7 +558,7 @@ func (x *AllowWardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowWardResponse.ProtoReflect.Descriptor instead.
 func (*AllowWardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{10}
 }
 
 type WithdrawGuardianRequest struct {
@@ -571,7 +571,7 @@ type WithdrawGuardianRequest struct {
 
 func (x *WithdrawGuardianRequest) Reset() {
 	*x = WithdrawGuardianRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +583,7 @@ func (x *WithdrawGuardianRequest) String() string {
 func (*WithdrawGuardianRequest) ProtoMessage() {}
 
 func (x *WithdrawGuardianRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +596,7 @@ func (x *WithdrawGuardianRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawGuardianRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawGuardianRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WithdrawGuardianRequest) GetRequestId() string {
@@ -621,7 +621,7 @@ type WithdrawGuardianResponse struct {
 
 func (x *WithdrawGuardianResponse) Reset() {
 	*x = WithdrawGuardianResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -633,7 +633,7 @@ func (x *WithdrawGuardianResponse) String() string {
 func (*WithdrawGuardianResponse) ProtoMessage() {}
 
 func (x *WithdrawGuardianResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -646,7 +646,7 @@ func (x *WithdrawGuardianResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawGuardianResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawGuardianResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{12}
 }
 
 type StoreGuardianCodeRequest struct {
@@ -661,7 +661,7 @@ type StoreGuardianCodeRequest struct {
 
 func (x *StoreGuardianCodeRequest) Reset() {
 	*x = StoreGuardianCodeRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -673,7 +673,7 @@ func (x *StoreGuardianCodeRequest) String() string {
 func (*StoreGuardianCodeRequest) ProtoMessage() {}
 
 func (x *StoreGuardianCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -686,7 +686,7 @@ func (x *StoreGuardianCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreGuardianCodeRequest.ProtoReflect.Descriptor instead.
 func (*StoreGuardianCodeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StoreGuardianCodeRequest) GetCode() string {
@@ -725,7 +725,7 @@ type StoreGuardianCodeResponse struct {
 
 func (x *StoreGuardianCodeResponse) Reset() {
 	*x = StoreGuardianCodeResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -737,7 +737,7 @@ func (x *StoreGuardianCodeResponse) String() string {
 func (*StoreGuardianCodeResponse) ProtoMessage() {}
 
 func (x *StoreGuardianCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -750,7 +750,7 @@ func (x *StoreGuardianCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreGuardianCodeResponse.ProtoReflect.Descriptor instead.
 func (*StoreGuardianCodeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{14}
 }
 
 type CheckGuardianRequest struct {
@@ -764,7 +764,7 @@ type CheckGuardianRequest struct {
 
 func (x *CheckGuardianRequest) Reset() {
 	*x = CheckGuardianRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -776,7 +776,7 @@ func (x *CheckGuardianRequest) String() string {
 func (*CheckGuardianRequest) ProtoMessage() {}
 
 func (x *CheckGuardianRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -789,7 +789,7 @@ func (x *CheckGuardianRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckGuardianRequest.ProtoReflect.Descriptor instead.
 func (*CheckGuardianRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CheckGuardianRequest) GetUserId() string {
@@ -825,7 +825,7 @@ type CheckGuardianResponse struct {
 
 func (x *CheckGuardianResponse) Reset() {
 	*x = CheckGuardianResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +837,7 @@ func (x *CheckGuardianResponse) String() string {
 func (*CheckGuardianResponse) ProtoMessage() {}
 
 func (x *CheckGuardianResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +850,7 @@ func (x *CheckGuardianResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckGuardianResponse.ProtoReflect.Descriptor instead.
 func (*CheckGuardianResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CheckGuardianResponse) GetAdult() bool {
@@ -895,7 +895,7 @@ type SetGuardianRequest struct {
 
 func (x *SetGuardianRequest) Reset() {
 	*x = SetGuardianRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -907,7 +907,7 @@ func (x *SetGuardianRequest) String() string {
 func (*SetGuardianRequest) ProtoMessage() {}
 
 func (x *SetGuardianRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -920,7 +920,7 @@ func (x *SetGuardianRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGuardianRequest.ProtoReflect.Descriptor instead.
 func (*SetGuardianRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetGuardianRequest) GetUserId() string {
@@ -973,7 +973,7 @@ type SetGuardianResponse struct {
 
 func (x *SetGuardianResponse) Reset() {
 	*x = SetGuardianResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -985,7 +985,7 @@ func (x *SetGuardianResponse) String() string {
 func (*SetGuardianResponse) ProtoMessage() {}
 
 func (x *SetGuardianResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -998,7 +998,7 @@ func (x *SetGuardianResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGuardianResponse.ProtoReflect.Descriptor instead.
 func (*SetGuardianResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{18}
 }
 
 type SetWardRequest struct {
@@ -1013,7 +1013,7 @@ type SetWardRequest struct {
 
 func (x *SetWardRequest) Reset() {
 	*x = SetWardRequest{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1025,7 @@ func (x *SetWardRequest) String() string {
 func (*SetWardRequest) ProtoMessage() {}
 
 func (x *SetWardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1038,7 @@ func (x *SetWardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetWardRequest.ProtoReflect.Descriptor instead.
 func (*SetWardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetWardRequest) GetUserId() string {
@@ -1077,7 +1077,7 @@ type SetWardResponse struct {
 
 func (x *SetWardResponse) Reset() {
 	*x = SetWardResponse{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1089,7 +1089,7 @@ func (x *SetWardResponse) String() string {
 func (*SetWardResponse) ProtoMessage() {}
 
 func (x *SetWardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1102,7 +1102,7 @@ func (x *SetWardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetWardResponse.ProtoReflect.Descriptor instead.
 func (*SetWardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{20}
 }
 
 // GuardianChanged is sent to a minor's devices when they gain or lose a guardian, or when the allowed
@@ -1115,7 +1115,7 @@ type GuardianChanged struct {
 
 func (x *GuardianChanged) Reset() {
 	*x = GuardianChanged{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1127,7 +1127,7 @@ func (x *GuardianChanged) String() string {
 func (*GuardianChanged) ProtoMessage() {}
 
 func (x *GuardianChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1140,7 +1140,7 @@ func (x *GuardianChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardianChanged.ProtoReflect.Descriptor instead.
 func (*GuardianChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{21}
 }
 
 // WardsChanged is sent to a guardian's devices when one of their guardianships starts, changes or ends.
@@ -1152,7 +1152,7 @@ type WardsChanged struct {
 
 func (x *WardsChanged) Reset() {
 	*x = WardsChanged{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1164,7 +1164,7 @@ func (x *WardsChanged) String() string {
 func (*WardsChanged) ProtoMessage() {}
 
 func (x *WardsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1177,7 +1177,7 @@ func (x *WardsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WardsChanged.ProtoReflect.Descriptor instead.
 func (*WardsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{22}
 }
 
 // A Guardian is the adult who allows a minor to use the server.
@@ -1192,7 +1192,7 @@ type Guardian struct {
 
 func (x *Guardian) Reset() {
 	*x = Guardian{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1204,7 +1204,7 @@ func (x *Guardian) String() string {
 func (*Guardian) ProtoMessage() {}
 
 func (x *Guardian) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1217,7 +1217,7 @@ func (x *Guardian) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guardian.ProtoReflect.Descriptor instead.
 func (*Guardian) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Guardian) GetUserId() string {
@@ -1252,7 +1252,7 @@ type OwnGuardianCode struct {
 
 func (x *OwnGuardianCode) Reset() {
 	*x = OwnGuardianCode{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1264,7 @@ func (x *OwnGuardianCode) String() string {
 func (*OwnGuardianCode) ProtoMessage() {}
 
 func (x *OwnGuardianCode) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1277,7 @@ func (x *OwnGuardianCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnGuardianCode.ProtoReflect.Descriptor instead.
 func (*OwnGuardianCode) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *OwnGuardianCode) GetExpiresAt() int64 {
@@ -1299,7 +1299,7 @@ type GuardedMinor struct {
 
 func (x *GuardedMinor) Reset() {
 	*x = GuardedMinor{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[25]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1311,7 +1311,7 @@ func (x *GuardedMinor) String() string {
 func (*GuardedMinor) ProtoMessage() {}
 
 func (x *GuardedMinor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[25]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1324,7 +1324,7 @@ func (x *GuardedMinor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardedMinor.ProtoReflect.Descriptor instead.
 func (*GuardedMinor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GuardedMinor) GetUserId() string {
@@ -1360,7 +1360,7 @@ type GuardianCode struct {
 
 func (x *GuardianCode) Reset() {
 	*x = GuardianCode{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[26]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1372,7 +1372,7 @@ func (x *GuardianCode) String() string {
 func (*GuardianCode) ProtoMessage() {}
 
 func (x *GuardianCode) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[26]
+	mi := &file_actors_feature_identity_guardians_guardians_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1385,7 +1385,7 @@ func (x *GuardianCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardianCode.ProtoReflect.Descriptor instead.
 func (*GuardianCode) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GuardianCode) GetUserId() string {
@@ -1409,11 +1409,11 @@ func (x *GuardianCode) GetExpiresAt() int64 {
 	return 0
 }
 
-var File_actors_feature_guardians_guardians_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_guardians_guardians_proto protoreflect.FileDescriptor
 
-const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
+const file_actors_feature_identity_guardians_guardians_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/guardians/guardians.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"L\n" +
+	"1actors/feature/identity/guardians/guardians.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"L\n" +
 	"\x15InviteGuardianRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
@@ -1520,19 +1520,19 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\aSetWard\x12\x17.kith.v1.SetWardRequest\x1a\x18.kith.v1.SetWardResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_guardians_guardians_proto_rawDescOnce sync.Once
-	file_actors_feature_guardians_guardians_proto_rawDescData []byte
+	file_actors_feature_identity_guardians_guardians_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_guardians_guardians_proto_rawDescData []byte
 )
 
-func file_actors_feature_guardians_guardians_proto_rawDescGZIP() []byte {
-	file_actors_feature_guardians_guardians_proto_rawDescOnce.Do(func() {
-		file_actors_feature_guardians_guardians_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_guardians_guardians_proto_rawDesc), len(file_actors_feature_guardians_guardians_proto_rawDesc)))
+func file_actors_feature_identity_guardians_guardians_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_guardians_guardians_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_guardians_guardians_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_guardians_guardians_proto_rawDesc), len(file_actors_feature_identity_guardians_guardians_proto_rawDesc)))
 	})
-	return file_actors_feature_guardians_guardians_proto_rawDescData
+	return file_actors_feature_identity_guardians_guardians_proto_rawDescData
 }
 
-var file_actors_feature_guardians_guardians_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
-var file_actors_feature_guardians_guardians_proto_goTypes = []any{
+var file_actors_feature_identity_guardians_guardians_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_actors_feature_identity_guardians_guardians_proto_goTypes = []any{
 	(*InviteGuardianRequest)(nil),     // 0: kith.v1.InviteGuardianRequest
 	(*InviteGuardianResponse)(nil),    // 1: kith.v1.InviteGuardianResponse
 	(*ShowGuardianCodeRequest)(nil),   // 2: kith.v1.ShowGuardianCodeRequest
@@ -1561,7 +1561,7 @@ var file_actors_feature_guardians_guardians_proto_goTypes = []any{
 	(*GuardedMinor)(nil),              // 25: kith.v1.GuardedMinor
 	(*GuardianCode)(nil),              // 26: kith.v1.GuardianCode
 }
-var file_actors_feature_guardians_guardians_proto_depIdxs = []int32{
+var file_actors_feature_identity_guardians_guardians_proto_depIdxs = []int32{
 	8,  // 0: kith.v1.ListGuardiansResponse.guardian:type_name -> kith.v1.GuardianItem
 	8,  // 1: kith.v1.ListGuardiansResponse.wards:type_name -> kith.v1.GuardianItem
 	0,  // 2: kith.v1.Guardians.Invite:input_type -> kith.v1.InviteGuardianRequest
@@ -1591,9 +1591,9 @@ var file_actors_feature_guardians_guardians_proto_depIdxs = []int32{
 	0,  // [0:2] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_guardians_guardians_proto_init() }
-func file_actors_feature_guardians_guardians_proto_init() {
-	if File_actors_feature_guardians_guardians_proto != nil {
+func init() { file_actors_feature_identity_guardians_guardians_proto_init() }
+func file_actors_feature_identity_guardians_guardians_proto_init() {
+	if File_actors_feature_identity_guardians_guardians_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1601,17 +1601,17 @@ func file_actors_feature_guardians_guardians_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_guardians_guardians_proto_rawDesc), len(file_actors_feature_guardians_guardians_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_guardians_guardians_proto_rawDesc), len(file_actors_feature_identity_guardians_guardians_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_guardians_guardians_proto_goTypes,
-		DependencyIndexes: file_actors_feature_guardians_guardians_proto_depIdxs,
-		MessageInfos:      file_actors_feature_guardians_guardians_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_guardians_guardians_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_guardians_guardians_proto_depIdxs,
+		MessageInfos:      file_actors_feature_identity_guardians_guardians_proto_msgTypes,
 	}.Build()
-	File_actors_feature_guardians_guardians_proto = out.File
-	file_actors_feature_guardians_guardians_proto_goTypes = nil
-	file_actors_feature_guardians_guardians_proto_depIdxs = nil
+	File_actors_feature_identity_guardians_guardians_proto = out.File
+	file_actors_feature_identity_guardians_guardians_proto_goTypes = nil
+	file_actors_feature_identity_guardians_guardians_proto_depIdxs = nil
 }

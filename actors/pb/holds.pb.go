@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/rights/holds.proto
+// source: actors/feature/moderation/rights/holds.proto
 
 package pb
 
@@ -57,11 +57,11 @@ func (x DataCopy_State) String() string {
 }
 
 func (DataCopy_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_rights_holds_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_moderation_rights_holds_proto_enumTypes[0].Descriptor()
 }
 
 func (DataCopy_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_rights_holds_proto_enumTypes[0]
+	return &file_actors_feature_moderation_rights_holds_proto_enumTypes[0]
 }
 
 func (x DataCopy_State) Number() protoreflect.EnumNumber {
@@ -70,7 +70,7 @@ func (x DataCopy_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DataCopy_State.Descriptor instead.
 func (DataCopy_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{1, 0}
 }
 
 // A HoldScope selects the messages and attachments of a copy. Account data is always included.
@@ -85,7 +85,7 @@ type HoldScope struct {
 
 func (x *HoldScope) Reset() {
 	*x = HoldScope{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -97,7 +97,7 @@ func (x *HoldScope) String() string {
 func (*HoldScope) ProtoMessage() {}
 
 func (x *HoldScope) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -110,7 +110,7 @@ func (x *HoldScope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldScope.ProtoReflect.Descriptor instead.
 func (*HoldScope) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *HoldScope) GetConversationIds() []uint64 {
@@ -152,7 +152,7 @@ type DataCopy struct {
 
 func (x *DataCopy) Reset() {
 	*x = DataCopy{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -164,7 +164,7 @@ func (x *DataCopy) String() string {
 func (*DataCopy) ProtoMessage() {}
 
 func (x *DataCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -177,7 +177,7 @@ func (x *DataCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopy.ProtoReflect.Descriptor instead.
 func (*DataCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *DataCopy) GetId() uint64 {
@@ -252,7 +252,7 @@ type StartDataCopyRequest struct {
 
 func (x *StartDataCopyRequest) Reset() {
 	*x = StartDataCopyRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -264,7 +264,7 @@ func (x *StartDataCopyRequest) String() string {
 func (*StartDataCopyRequest) ProtoMessage() {}
 
 func (x *StartDataCopyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -277,7 +277,7 @@ func (x *StartDataCopyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartDataCopyRequest.ProtoReflect.Descriptor instead.
 func (*StartDataCopyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *StartDataCopyRequest) GetCaseId() uint64 {
@@ -297,7 +297,7 @@ type StartDataCopyResponse struct {
 
 func (x *StartDataCopyResponse) Reset() {
 	*x = StartDataCopyResponse{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -309,7 +309,7 @@ func (x *StartDataCopyResponse) String() string {
 func (*StartDataCopyResponse) ProtoMessage() {}
 
 func (x *StartDataCopyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -322,7 +322,7 @@ func (x *StartDataCopyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartDataCopyResponse.ProtoReflect.Descriptor instead.
 func (*StartDataCopyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StartDataCopyResponse) GetUserId() string {
@@ -352,7 +352,7 @@ type SaveDataCopyPartRequest struct {
 
 func (x *SaveDataCopyPartRequest) Reset() {
 	*x = SaveDataCopyPartRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +364,7 @@ func (x *SaveDataCopyPartRequest) String() string {
 func (*SaveDataCopyPartRequest) ProtoMessage() {}
 
 func (x *SaveDataCopyPartRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +377,7 @@ func (x *SaveDataCopyPartRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveDataCopyPartRequest.ProtoReflect.Descriptor instead.
 func (*SaveDataCopyPartRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SaveDataCopyPartRequest) GetCaseId() uint64 {
@@ -424,7 +424,7 @@ type SaveDataCopyPartResponse struct {
 
 func (x *SaveDataCopyPartResponse) Reset() {
 	*x = SaveDataCopyPartResponse{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -436,7 +436,7 @@ func (x *SaveDataCopyPartResponse) String() string {
 func (*SaveDataCopyPartResponse) ProtoMessage() {}
 
 func (x *SaveDataCopyPartResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -449,7 +449,7 @@ func (x *SaveDataCopyPartResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveDataCopyPartResponse.ProtoReflect.Descriptor instead.
 func (*SaveDataCopyPartResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SaveDataCopyPartResponse) GetCanceled() bool {
@@ -472,7 +472,7 @@ type FinishDataCopyRequest struct {
 
 func (x *FinishDataCopyRequest) Reset() {
 	*x = FinishDataCopyRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -484,7 +484,7 @@ func (x *FinishDataCopyRequest) String() string {
 func (*FinishDataCopyRequest) ProtoMessage() {}
 
 func (x *FinishDataCopyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -497,7 +497,7 @@ func (x *FinishDataCopyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishDataCopyRequest.ProtoReflect.Descriptor instead.
 func (*FinishDataCopyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FinishDataCopyRequest) GetCaseId() uint64 {
@@ -543,7 +543,7 @@ type RetryDataCopyRequest struct {
 
 func (x *RetryDataCopyRequest) Reset() {
 	*x = RetryDataCopyRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -555,7 +555,7 @@ func (x *RetryDataCopyRequest) String() string {
 func (*RetryDataCopyRequest) ProtoMessage() {}
 
 func (x *RetryDataCopyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -568,7 +568,7 @@ func (x *RetryDataCopyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryDataCopyRequest.ProtoReflect.Descriptor instead.
 func (*RetryDataCopyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{7}
 }
 
 type ExpireDataCopiesRequest struct {
@@ -579,7 +579,7 @@ type ExpireDataCopiesRequest struct {
 
 func (x *ExpireDataCopiesRequest) Reset() {
 	*x = ExpireDataCopiesRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +591,7 @@ func (x *ExpireDataCopiesRequest) String() string {
 func (*ExpireDataCopiesRequest) ProtoMessage() {}
 
 func (x *ExpireDataCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +604,7 @@ func (x *ExpireDataCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireDataCopiesRequest.ProtoReflect.Descriptor instead.
 func (*ExpireDataCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{8}
 }
 
 type DiscardDataCopyRequest struct {
@@ -617,7 +617,7 @@ type DiscardDataCopyRequest struct {
 
 func (x *DiscardDataCopyRequest) Reset() {
 	*x = DiscardDataCopyRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -629,7 +629,7 @@ func (x *DiscardDataCopyRequest) String() string {
 func (*DiscardDataCopyRequest) ProtoMessage() {}
 
 func (x *DiscardDataCopyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -642,7 +642,7 @@ func (x *DiscardDataCopyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardDataCopyRequest.ProtoReflect.Descriptor instead.
 func (*DiscardDataCopyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DiscardDataCopyRequest) GetCopyId() uint64 {
@@ -669,7 +669,7 @@ type DownloadDataCopyRequest struct {
 
 func (x *DownloadDataCopyRequest) Reset() {
 	*x = DownloadDataCopyRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -681,7 +681,7 @@ func (x *DownloadDataCopyRequest) String() string {
 func (*DownloadDataCopyRequest) ProtoMessage() {}
 
 func (x *DownloadDataCopyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -694,7 +694,7 @@ func (x *DownloadDataCopyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadDataCopyRequest.ProtoReflect.Descriptor instead.
 func (*DownloadDataCopyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DownloadDataCopyRequest) GetCaseId() uint64 {
@@ -720,7 +720,7 @@ type DownloadDataCopyResponse struct {
 
 func (x *DownloadDataCopyResponse) Reset() {
 	*x = DownloadDataCopyResponse{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +732,7 @@ func (x *DownloadDataCopyResponse) String() string {
 func (*DownloadDataCopyResponse) ProtoMessage() {}
 
 func (x *DownloadDataCopyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +745,7 @@ func (x *DownloadDataCopyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadDataCopyResponse.ProtoReflect.Descriptor instead.
 func (*DownloadDataCopyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DownloadDataCopyResponse) GetParts() []*DataCopyPart {
@@ -764,7 +764,7 @@ type DataCopyPendingRequest struct {
 
 func (x *DataCopyPendingRequest) Reset() {
 	*x = DataCopyPendingRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -776,7 +776,7 @@ func (x *DataCopyPendingRequest) String() string {
 func (*DataCopyPendingRequest) ProtoMessage() {}
 
 func (x *DataCopyPendingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -789,7 +789,7 @@ func (x *DataCopyPendingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyPendingRequest.ProtoReflect.Descriptor instead.
 func (*DataCopyPendingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DataCopyPendingRequest) GetCaseId() uint64 {
@@ -808,7 +808,7 @@ type DataCopyPendingResponse struct {
 
 func (x *DataCopyPendingResponse) Reset() {
 	*x = DataCopyPendingResponse{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -820,7 +820,7 @@ func (x *DataCopyPendingResponse) String() string {
 func (*DataCopyPendingResponse) ProtoMessage() {}
 
 func (x *DataCopyPendingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -833,7 +833,7 @@ func (x *DataCopyPendingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyPendingResponse.ProtoReflect.Descriptor instead.
 func (*DataCopyPendingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DataCopyPendingResponse) GetPending() bool {
@@ -853,7 +853,7 @@ type LinkLegalCaseRequest struct {
 
 func (x *LinkLegalCaseRequest) Reset() {
 	*x = LinkLegalCaseRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -865,7 +865,7 @@ func (x *LinkLegalCaseRequest) String() string {
 func (*LinkLegalCaseRequest) ProtoMessage() {}
 
 func (x *LinkLegalCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -878,7 +878,7 @@ func (x *LinkLegalCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkLegalCaseRequest.ProtoReflect.Descriptor instead.
 func (*LinkLegalCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *LinkLegalCaseRequest) GetCaseId() uint64 {
@@ -906,7 +906,7 @@ type SetDisclosureNoticeRequest struct {
 
 func (x *SetDisclosureNoticeRequest) Reset() {
 	*x = SetDisclosureNoticeRequest{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -918,7 +918,7 @@ func (x *SetDisclosureNoticeRequest) String() string {
 func (*SetDisclosureNoticeRequest) ProtoMessage() {}
 
 func (x *SetDisclosureNoticeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -931,7 +931,7 @@ func (x *SetDisclosureNoticeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisclosureNoticeRequest.ProtoReflect.Descriptor instead.
 func (*SetDisclosureNoticeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetDisclosureNoticeRequest) GetCaseId() uint64 {
@@ -963,7 +963,7 @@ type HoldsResponse struct {
 
 func (x *HoldsResponse) Reset() {
 	*x = HoldsResponse{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -975,7 +975,7 @@ func (x *HoldsResponse) String() string {
 func (*HoldsResponse) ProtoMessage() {}
 
 func (x *HoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -988,7 +988,7 @@ func (x *HoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldsResponse.ProtoReflect.Descriptor instead.
 func (*HoldsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{16}
 }
 
 // DataCopyRequested makes the server write a case's pending copies. It is never sent to clients.
@@ -1000,7 +1000,7 @@ type DataCopyRequested struct {
 
 func (x *DataCopyRequested) Reset() {
 	*x = DataCopyRequested{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1012,7 @@ func (x *DataCopyRequested) String() string {
 func (*DataCopyRequested) ProtoMessage() {}
 
 func (x *DataCopyRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1025,7 @@ func (x *DataCopyRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRequested.ProtoReflect.Descriptor instead.
 func (*DataCopyRequested) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{17}
 }
 
 // A DataCopyPart refers to the object that stores one range of a copy's ZIP file.
@@ -1042,7 +1042,7 @@ type DataCopyPart struct {
 
 func (x *DataCopyPart) Reset() {
 	*x = DataCopyPart{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1054,7 @@ func (x *DataCopyPart) String() string {
 func (*DataCopyPart) ProtoMessage() {}
 
 func (x *DataCopyPart) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1067,7 @@ func (x *DataCopyPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyPart.ProtoReflect.Descriptor instead.
 func (*DataCopyPart) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DataCopyPart) GetObject() string {
@@ -1114,7 +1114,7 @@ type LegalCaseLink struct {
 
 func (x *LegalCaseLink) Reset() {
 	*x = LegalCaseLink{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1126,7 +1126,7 @@ func (x *LegalCaseLink) String() string {
 func (*LegalCaseLink) ProtoMessage() {}
 
 func (x *LegalCaseLink) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_rights_holds_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,14 +1139,14 @@ func (x *LegalCaseLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegalCaseLink.ProtoReflect.Descriptor instead.
 func (*LegalCaseLink) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_moderation_rights_holds_proto_rawDescGZIP(), []int{19}
 }
 
-var File_actors_feature_rights_holds_proto protoreflect.FileDescriptor
+var File_actors_feature_moderation_rights_holds_proto protoreflect.FileDescriptor
 
-const file_actors_feature_rights_holds_proto_rawDesc = "" +
+const file_actors_feature_moderation_rights_holds_proto_rawDesc = "" +
 	"\n" +
-	"!actors/feature/rights/holds.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"`\n" +
+	",actors/feature/moderation/rights/holds.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"`\n" +
 	"\tHoldScope\x12)\n" +
 	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x03R\x04from\x12\x14\n" +
@@ -1233,20 +1233,20 @@ const file_actors_feature_rights_holds_proto_rawDesc = "" +
 	"0This copy is limited to selected chats or dates.\x1a]Эта копия ограничена выбранными чатами или датами.\"-此副本仅包含选定的聊天或日期。Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_rights_holds_proto_rawDescOnce sync.Once
-	file_actors_feature_rights_holds_proto_rawDescData []byte
+	file_actors_feature_moderation_rights_holds_proto_rawDescOnce sync.Once
+	file_actors_feature_moderation_rights_holds_proto_rawDescData []byte
 )
 
-func file_actors_feature_rights_holds_proto_rawDescGZIP() []byte {
-	file_actors_feature_rights_holds_proto_rawDescOnce.Do(func() {
-		file_actors_feature_rights_holds_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_rights_holds_proto_rawDesc), len(file_actors_feature_rights_holds_proto_rawDesc)))
+func file_actors_feature_moderation_rights_holds_proto_rawDescGZIP() []byte {
+	file_actors_feature_moderation_rights_holds_proto_rawDescOnce.Do(func() {
+		file_actors_feature_moderation_rights_holds_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_rights_holds_proto_rawDesc), len(file_actors_feature_moderation_rights_holds_proto_rawDesc)))
 	})
-	return file_actors_feature_rights_holds_proto_rawDescData
+	return file_actors_feature_moderation_rights_holds_proto_rawDescData
 }
 
-var file_actors_feature_rights_holds_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_rights_holds_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
-var file_actors_feature_rights_holds_proto_goTypes = []any{
+var file_actors_feature_moderation_rights_holds_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_moderation_rights_holds_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_actors_feature_moderation_rights_holds_proto_goTypes = []any{
 	(DataCopy_State)(0),                // 0: kith.v1.DataCopy.State
 	(*HoldScope)(nil),                  // 1: kith.v1.HoldScope
 	(*DataCopy)(nil),                   // 2: kith.v1.DataCopy
@@ -1269,7 +1269,7 @@ var file_actors_feature_rights_holds_proto_goTypes = []any{
 	(*DataCopyPart)(nil),               // 19: kith.v1.DataCopyPart
 	(*LegalCaseLink)(nil),              // 20: kith.v1.LegalCaseLink
 }
-var file_actors_feature_rights_holds_proto_depIdxs = []int32{
+var file_actors_feature_moderation_rights_holds_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DataCopy.state:type_name -> kith.v1.DataCopy.State
 	1,  // 1: kith.v1.DataCopy.scope:type_name -> kith.v1.HoldScope
 	2,  // 2: kith.v1.StartDataCopyResponse.copy:type_name -> kith.v1.DataCopy
@@ -1302,9 +1302,9 @@ var file_actors_feature_rights_holds_proto_depIdxs = []int32{
 	0,  // [0:5] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_rights_holds_proto_init() }
-func file_actors_feature_rights_holds_proto_init() {
-	if File_actors_feature_rights_holds_proto != nil {
+func init() { file_actors_feature_moderation_rights_holds_proto_init() }
+func file_actors_feature_moderation_rights_holds_proto_init() {
+	if File_actors_feature_moderation_rights_holds_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1312,18 +1312,18 @@ func file_actors_feature_rights_holds_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_rights_holds_proto_rawDesc), len(file_actors_feature_rights_holds_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_rights_holds_proto_rawDesc), len(file_actors_feature_moderation_rights_holds_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_rights_holds_proto_goTypes,
-		DependencyIndexes: file_actors_feature_rights_holds_proto_depIdxs,
-		EnumInfos:         file_actors_feature_rights_holds_proto_enumTypes,
-		MessageInfos:      file_actors_feature_rights_holds_proto_msgTypes,
+		GoTypes:           file_actors_feature_moderation_rights_holds_proto_goTypes,
+		DependencyIndexes: file_actors_feature_moderation_rights_holds_proto_depIdxs,
+		EnumInfos:         file_actors_feature_moderation_rights_holds_proto_enumTypes,
+		MessageInfos:      file_actors_feature_moderation_rights_holds_proto_msgTypes,
 	}.Build()
-	File_actors_feature_rights_holds_proto = out.File
-	file_actors_feature_rights_holds_proto_goTypes = nil
-	file_actors_feature_rights_holds_proto_depIdxs = nil
+	File_actors_feature_moderation_rights_holds_proto = out.File
+	file_actors_feature_moderation_rights_holds_proto_goTypes = nil
+	file_actors_feature_moderation_rights_holds_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/inline/inline.proto
+// source: actors/feature/automation/inline/inline.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type AllowInlineBotRequest struct {
 
 func (x *AllowInlineBotRequest) Reset() {
 	*x = AllowInlineBotRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *AllowInlineBotRequest) String() string {
 func (*AllowInlineBotRequest) ProtoMessage() {}
 
 func (x *AllowInlineBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *AllowInlineBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowInlineBotRequest.ProtoReflect.Descriptor instead.
 func (*AllowInlineBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *AllowInlineBotRequest) GetRequestId() string {
@@ -81,7 +81,7 @@ type AllowInlineBotResponse struct {
 
 func (x *AllowInlineBotResponse) Reset() {
 	*x = AllowInlineBotResponse{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -93,7 +93,7 @@ func (x *AllowInlineBotResponse) String() string {
 func (*AllowInlineBotResponse) ProtoMessage() {}
 
 func (x *AllowInlineBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -106,7 +106,7 @@ func (x *AllowInlineBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowInlineBotResponse.ProtoReflect.Descriptor instead.
 func (*AllowInlineBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{1}
 }
 
 type RevokeInlineBotRequest struct {
@@ -119,7 +119,7 @@ type RevokeInlineBotRequest struct {
 
 func (x *RevokeInlineBotRequest) Reset() {
 	*x = RevokeInlineBotRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -131,7 +131,7 @@ func (x *RevokeInlineBotRequest) String() string {
 func (*RevokeInlineBotRequest) ProtoMessage() {}
 
 func (x *RevokeInlineBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -144,7 +144,7 @@ func (x *RevokeInlineBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeInlineBotRequest.ProtoReflect.Descriptor instead.
 func (*RevokeInlineBotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RevokeInlineBotRequest) GetRequestId() string {
@@ -169,7 +169,7 @@ type RevokeInlineBotResponse struct {
 
 func (x *RevokeInlineBotResponse) Reset() {
 	*x = RevokeInlineBotResponse{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -181,7 +181,7 @@ func (x *RevokeInlineBotResponse) String() string {
 func (*RevokeInlineBotResponse) ProtoMessage() {}
 
 func (x *RevokeInlineBotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -194,7 +194,7 @@ func (x *RevokeInlineBotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeInlineBotResponse.ProtoReflect.Descriptor instead.
 func (*RevokeInlineBotResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{3}
 }
 
 type ListInlineBotsRequest struct {
@@ -205,7 +205,7 @@ type ListInlineBotsRequest struct {
 
 func (x *ListInlineBotsRequest) Reset() {
 	*x = ListInlineBotsRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -217,7 +217,7 @@ func (x *ListInlineBotsRequest) String() string {
 func (*ListInlineBotsRequest) ProtoMessage() {}
 
 func (x *ListInlineBotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -230,7 +230,7 @@ func (x *ListInlineBotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInlineBotsRequest.ProtoReflect.Descriptor instead.
 func (*ListInlineBotsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{4}
 }
 
 type ListInlineBotsResponse struct {
@@ -245,7 +245,7 @@ type ListInlineBotsResponse struct {
 
 func (x *ListInlineBotsResponse) Reset() {
 	*x = ListInlineBotsResponse{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -257,7 +257,7 @@ func (x *ListInlineBotsResponse) String() string {
 func (*ListInlineBotsResponse) ProtoMessage() {}
 
 func (x *ListInlineBotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -270,7 +270,7 @@ func (x *ListInlineBotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInlineBotsResponse.ProtoReflect.Descriptor instead.
 func (*ListInlineBotsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListInlineBotsResponse) GetAllowed() []*BotInfo {
@@ -299,7 +299,7 @@ type InlineQueryRequest struct {
 
 func (x *InlineQueryRequest) Reset() {
 	*x = InlineQueryRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -311,7 +311,7 @@ func (x *InlineQueryRequest) String() string {
 func (*InlineQueryRequest) ProtoMessage() {}
 
 func (x *InlineQueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -324,7 +324,7 @@ func (x *InlineQueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InlineQueryRequest.ProtoReflect.Descriptor instead.
 func (*InlineQueryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *InlineQueryRequest) GetBotId() string {
@@ -368,7 +368,7 @@ type InlineQueryResponse struct {
 
 func (x *InlineQueryResponse) Reset() {
 	*x = InlineQueryResponse{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -380,7 +380,7 @@ func (x *InlineQueryResponse) String() string {
 func (*InlineQueryResponse) ProtoMessage() {}
 
 func (x *InlineQueryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -393,7 +393,7 @@ func (x *InlineQueryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InlineQueryResponse.ProtoReflect.Descriptor instead.
 func (*InlineQueryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *InlineQueryResponse) GetResults() []*InlineResult {
@@ -438,7 +438,7 @@ type InlineResult struct {
 
 func (x *InlineResult) Reset() {
 	*x = InlineResult{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +450,7 @@ func (x *InlineResult) String() string {
 func (*InlineResult) ProtoMessage() {}
 
 func (x *InlineResult) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -463,7 +463,7 @@ func (x *InlineResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InlineResult.ProtoReflect.Descriptor instead.
 func (*InlineResult) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *InlineResult) GetType() string {
@@ -510,7 +510,7 @@ type InlineThumbnailRequest struct {
 
 func (x *InlineThumbnailRequest) Reset() {
 	*x = InlineThumbnailRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +522,7 @@ func (x *InlineThumbnailRequest) String() string {
 func (*InlineThumbnailRequest) ProtoMessage() {}
 
 func (x *InlineThumbnailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +535,7 @@ func (x *InlineThumbnailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InlineThumbnailRequest.ProtoReflect.Descriptor instead.
 func (*InlineThumbnailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *InlineThumbnailRequest) GetToken() []byte {
@@ -555,7 +555,7 @@ type InlineThumbnailResponse struct {
 
 func (x *InlineThumbnailResponse) Reset() {
 	*x = InlineThumbnailResponse{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +567,7 @@ func (x *InlineThumbnailResponse) String() string {
 func (*InlineThumbnailResponse) ProtoMessage() {}
 
 func (x *InlineThumbnailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +580,7 @@ func (x *InlineThumbnailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InlineThumbnailResponse.ProtoReflect.Descriptor instead.
 func (*InlineThumbnailResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *InlineThumbnailResponse) GetImage() []byte {
@@ -606,7 +606,7 @@ type PrepareInlineResultRequest struct {
 
 func (x *PrepareInlineResultRequest) Reset() {
 	*x = PrepareInlineResultRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -618,7 +618,7 @@ func (x *PrepareInlineResultRequest) String() string {
 func (*PrepareInlineResultRequest) ProtoMessage() {}
 
 func (x *PrepareInlineResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -631,7 +631,7 @@ func (x *PrepareInlineResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrepareInlineResultRequest.ProtoReflect.Descriptor instead.
 func (*PrepareInlineResultRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PrepareInlineResultRequest) GetToken() []byte {
@@ -652,7 +652,7 @@ type InlineMessage struct {
 
 func (x *InlineMessage) Reset() {
 	*x = InlineMessage{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -664,7 +664,7 @@ func (x *InlineMessage) String() string {
 func (*InlineMessage) ProtoMessage() {}
 
 func (x *InlineMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +677,7 @@ func (x *InlineMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InlineMessage.ProtoReflect.Descriptor instead.
 func (*InlineMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *InlineMessage) GetContent() *Content {
@@ -708,7 +708,7 @@ type InlineToken struct {
 
 func (x *InlineToken) Reset() {
 	*x = InlineToken{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -720,7 +720,7 @@ func (x *InlineToken) String() string {
 func (*InlineToken) ProtoMessage() {}
 
 func (x *InlineToken) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -733,7 +733,7 @@ func (x *InlineToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InlineToken.ProtoReflect.Descriptor instead.
 func (*InlineToken) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *InlineToken) GetBot() uint64 {
@@ -781,7 +781,7 @@ type StartInlineQueryRequest struct {
 
 func (x *StartInlineQueryRequest) Reset() {
 	*x = StartInlineQueryRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -793,7 +793,7 @@ func (x *StartInlineQueryRequest) String() string {
 func (*StartInlineQueryRequest) ProtoMessage() {}
 
 func (x *StartInlineQueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -806,7 +806,7 @@ func (x *StartInlineQueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartInlineQueryRequest.ProtoReflect.Descriptor instead.
 func (*StartInlineQueryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StartInlineQueryRequest) GetQueryId() string {
@@ -831,7 +831,7 @@ type StartInlineQueryResponse struct {
 
 func (x *StartInlineQueryResponse) Reset() {
 	*x = StartInlineQueryResponse{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +843,7 @@ func (x *StartInlineQueryResponse) String() string {
 func (*StartInlineQueryResponse) ProtoMessage() {}
 
 func (x *StartInlineQueryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +856,7 @@ func (x *StartInlineQueryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartInlineQueryResponse.ProtoReflect.Descriptor instead.
 func (*StartInlineQueryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{15}
 }
 
 type CheckInlineChatRequest struct {
@@ -869,7 +869,7 @@ type CheckInlineChatRequest struct {
 
 func (x *CheckInlineChatRequest) Reset() {
 	*x = CheckInlineChatRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -881,7 +881,7 @@ func (x *CheckInlineChatRequest) String() string {
 func (*CheckInlineChatRequest) ProtoMessage() {}
 
 func (x *CheckInlineChatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -894,7 +894,7 @@ func (x *CheckInlineChatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckInlineChatRequest.ProtoReflect.Descriptor instead.
 func (*CheckInlineChatRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CheckInlineChatRequest) GetConversationId() uint64 {
@@ -920,7 +920,7 @@ type CheckInlineChatResponse struct {
 
 func (x *CheckInlineChatResponse) Reset() {
 	*x = CheckInlineChatResponse{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -932,7 +932,7 @@ func (x *CheckInlineChatResponse) String() string {
 func (*CheckInlineChatResponse) ProtoMessage() {}
 
 func (x *CheckInlineChatResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[17]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -945,7 +945,7 @@ func (x *CheckInlineChatResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckInlineChatResponse.ProtoReflect.Descriptor instead.
 func (*CheckInlineChatResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CheckInlineChatResponse) GetChatType() string {
@@ -965,7 +965,7 @@ type AnswerInlineQueryRequest struct {
 
 func (x *AnswerInlineQueryRequest) Reset() {
 	*x = AnswerInlineQueryRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -977,7 +977,7 @@ func (x *AnswerInlineQueryRequest) String() string {
 func (*AnswerInlineQueryRequest) ProtoMessage() {}
 
 func (x *AnswerInlineQueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[18]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -990,7 +990,7 @@ func (x *AnswerInlineQueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerInlineQueryRequest.ProtoReflect.Descriptor instead.
 func (*AnswerInlineQueryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AnswerInlineQueryRequest) GetAnswer() *InlineQueryAnswered {
@@ -1015,7 +1015,7 @@ type AnswerInlineQueryResponse struct {
 
 func (x *AnswerInlineQueryResponse) Reset() {
 	*x = AnswerInlineQueryResponse{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1027,7 +1027,7 @@ func (x *AnswerInlineQueryResponse) String() string {
 func (*AnswerInlineQueryResponse) ProtoMessage() {}
 
 func (x *AnswerInlineQueryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[19]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1040,7 +1040,7 @@ func (x *AnswerInlineQueryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerInlineQueryResponse.ProtoReflect.Descriptor instead.
 func (*AnswerInlineQueryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{19}
 }
 
 type SignInlineMessageRequest struct {
@@ -1052,7 +1052,7 @@ type SignInlineMessageRequest struct {
 
 func (x *SignInlineMessageRequest) Reset() {
 	*x = SignInlineMessageRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1064,7 +1064,7 @@ func (x *SignInlineMessageRequest) String() string {
 func (*SignInlineMessageRequest) ProtoMessage() {}
 
 func (x *SignInlineMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[20]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1077,7 +1077,7 @@ func (x *SignInlineMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInlineMessageRequest.ProtoReflect.Descriptor instead.
 func (*SignInlineMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SignInlineMessageRequest) GetMessage() *InlineMessage {
@@ -1096,7 +1096,7 @@ type RecordInlineUseRequest struct {
 
 func (x *RecordInlineUseRequest) Reset() {
 	*x = RecordInlineUseRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1108,7 @@ func (x *RecordInlineUseRequest) String() string {
 func (*RecordInlineUseRequest) ProtoMessage() {}
 
 func (x *RecordInlineUseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[21]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1121,7 @@ func (x *RecordInlineUseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordInlineUseRequest.ProtoReflect.Descriptor instead.
 func (*RecordInlineUseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RecordInlineUseRequest) GetBot() uint64 {
@@ -1139,7 +1139,7 @@ type RecordInlineUseResponse struct {
 
 func (x *RecordInlineUseResponse) Reset() {
 	*x = RecordInlineUseResponse{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[22]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1151,7 @@ func (x *RecordInlineUseResponse) String() string {
 func (*RecordInlineUseResponse) ProtoMessage() {}
 
 func (x *RecordInlineUseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[22]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1164,7 @@ func (x *RecordInlineUseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordInlineUseResponse.ProtoReflect.Descriptor instead.
 func (*RecordInlineUseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{22}
 }
 
 type LocateInlineMessageRequest struct {
@@ -1176,7 +1176,7 @@ type LocateInlineMessageRequest struct {
 
 func (x *LocateInlineMessageRequest) Reset() {
 	*x = LocateInlineMessageRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[23]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1188,7 @@ func (x *LocateInlineMessageRequest) String() string {
 func (*LocateInlineMessageRequest) ProtoMessage() {}
 
 func (x *LocateInlineMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[23]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1201,7 @@ func (x *LocateInlineMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateInlineMessageRequest.ProtoReflect.Descriptor instead.
 func (*LocateInlineMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LocateInlineMessageRequest) GetInlineMessageId() string {
@@ -1221,7 +1221,7 @@ type ReadInlineMessageRequest struct {
 
 func (x *ReadInlineMessageRequest) Reset() {
 	*x = ReadInlineMessageRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[24]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1233,7 +1233,7 @@ func (x *ReadInlineMessageRequest) String() string {
 func (*ReadInlineMessageRequest) ProtoMessage() {}
 
 func (x *ReadInlineMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[24]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1246,7 +1246,7 @@ func (x *ReadInlineMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadInlineMessageRequest.ProtoReflect.Descriptor instead.
 func (*ReadInlineMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReadInlineMessageRequest) GetConversationId() uint64 {
@@ -1274,7 +1274,7 @@ type SentInlineMessage struct {
 
 func (x *SentInlineMessage) Reset() {
 	*x = SentInlineMessage{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[25]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1286,7 @@ func (x *SentInlineMessage) String() string {
 func (*SentInlineMessage) ProtoMessage() {}
 
 func (x *SentInlineMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[25]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1299,7 @@ func (x *SentInlineMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SentInlineMessage.ProtoReflect.Descriptor instead.
 func (*SentInlineMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SentInlineMessage) GetConversationId() uint64 {
@@ -1335,7 +1335,7 @@ type EditInlineMessageRequest struct {
 
 func (x *EditInlineMessageRequest) Reset() {
 	*x = EditInlineMessageRequest{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[26]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1347,7 +1347,7 @@ func (x *EditInlineMessageRequest) String() string {
 func (*EditInlineMessageRequest) ProtoMessage() {}
 
 func (x *EditInlineMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[26]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1360,7 +1360,7 @@ func (x *EditInlineMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditInlineMessageRequest.ProtoReflect.Descriptor instead.
 func (*EditInlineMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *EditInlineMessageRequest) GetConversationId() uint64 {
@@ -1405,7 +1405,7 @@ type InlineQueryStarted struct {
 
 func (x *InlineQueryStarted) Reset() {
 	*x = InlineQueryStarted{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[27]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1417,7 @@ func (x *InlineQueryStarted) String() string {
 func (*InlineQueryStarted) ProtoMessage() {}
 
 func (x *InlineQueryStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[27]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1430,7 @@ func (x *InlineQueryStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InlineQueryStarted.ProtoReflect.Descriptor instead.
 func (*InlineQueryStarted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *InlineQueryStarted) GetQueryId() string {
@@ -1479,7 +1479,7 @@ type InlineQueryAnswered struct {
 
 func (x *InlineQueryAnswered) Reset() {
 	*x = InlineQueryAnswered{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[28]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1491,7 @@ func (x *InlineQueryAnswered) String() string {
 func (*InlineQueryAnswered) ProtoMessage() {}
 
 func (x *InlineQueryAnswered) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[28]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1504,7 @@ func (x *InlineQueryAnswered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InlineQueryAnswered.ProtoReflect.Descriptor instead.
 func (*InlineQueryAnswered) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *InlineQueryAnswered) GetQueryId() string {
@@ -1534,7 +1534,7 @@ type AllowedInlineBot struct {
 
 func (x *AllowedInlineBot) Reset() {
 	*x = AllowedInlineBot{}
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[29]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +1546,7 @@ func (x *AllowedInlineBot) String() string {
 func (*AllowedInlineBot) ProtoMessage() {}
 
 func (x *AllowedInlineBot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_inline_inline_proto_msgTypes[29]
+	mi := &file_actors_feature_automation_inline_inline_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +1559,7 @@ func (x *AllowedInlineBot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowedInlineBot.ProtoReflect.Descriptor instead.
 func (*AllowedInlineBot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_inline_inline_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_automation_inline_inline_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AllowedInlineBot) GetUsername() string {
@@ -1590,11 +1590,11 @@ func (x *AllowedInlineBot) GetRatedAt() int64 {
 	return 0
 }
 
-var File_actors_feature_inline_inline_proto protoreflect.FileDescriptor
+var File_actors_feature_automation_inline_inline_proto protoreflect.FileDescriptor
 
-const file_actors_feature_inline_inline_proto_rawDesc = "" +
+const file_actors_feature_automation_inline_inline_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/inline/inline.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x1eactors/feature/bots/bots.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"M\n" +
+	"-actors/feature/automation/inline/inline.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a)actors/feature/automation/bots/bots.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"M\n" +
 	"\x15AllowInlineBotRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x15\n" +
@@ -1714,19 +1714,19 @@ const file_actors_feature_inline_inline_proto_rawDesc = "" +
 	"\brated at\x1a*время расчёта рейтинга\"\f评分时间Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_inline_inline_proto_rawDescOnce sync.Once
-	file_actors_feature_inline_inline_proto_rawDescData []byte
+	file_actors_feature_automation_inline_inline_proto_rawDescOnce sync.Once
+	file_actors_feature_automation_inline_inline_proto_rawDescData []byte
 )
 
-func file_actors_feature_inline_inline_proto_rawDescGZIP() []byte {
-	file_actors_feature_inline_inline_proto_rawDescOnce.Do(func() {
-		file_actors_feature_inline_inline_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_inline_inline_proto_rawDesc), len(file_actors_feature_inline_inline_proto_rawDesc)))
+func file_actors_feature_automation_inline_inline_proto_rawDescGZIP() []byte {
+	file_actors_feature_automation_inline_inline_proto_rawDescOnce.Do(func() {
+		file_actors_feature_automation_inline_inline_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_automation_inline_inline_proto_rawDesc), len(file_actors_feature_automation_inline_inline_proto_rawDesc)))
 	})
-	return file_actors_feature_inline_inline_proto_rawDescData
+	return file_actors_feature_automation_inline_inline_proto_rawDescData
 }
 
-var file_actors_feature_inline_inline_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
-var file_actors_feature_inline_inline_proto_goTypes = []any{
+var file_actors_feature_automation_inline_inline_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_actors_feature_automation_inline_inline_proto_goTypes = []any{
 	(*AllowInlineBotRequest)(nil),      // 0: kith.v1.AllowInlineBotRequest
 	(*AllowInlineBotResponse)(nil),     // 1: kith.v1.AllowInlineBotResponse
 	(*RevokeInlineBotRequest)(nil),     // 2: kith.v1.RevokeInlineBotRequest
@@ -1763,7 +1763,7 @@ var file_actors_feature_inline_inline_proto_goTypes = []any{
 	(*ReplyMarkup)(nil),                // 33: kith.v1.ReplyMarkup
 	(*EditResponse)(nil),               // 34: kith.v1.EditResponse
 }
-var file_actors_feature_inline_inline_proto_depIdxs = []int32{
+var file_actors_feature_automation_inline_inline_proto_depIdxs = []int32{
 	30, // 0: kith.v1.ListInlineBotsResponse.allowed:type_name -> kith.v1.BotInfo
 	8,  // 1: kith.v1.InlineQueryResponse.results:type_name -> kith.v1.InlineResult
 	31, // 2: kith.v1.InlineMessage.content:type_name -> kith.v1.Content
@@ -1812,30 +1812,30 @@ var file_actors_feature_inline_inline_proto_depIdxs = []int32{
 	0,  // [0:13] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_inline_inline_proto_init() }
-func file_actors_feature_inline_inline_proto_init() {
-	if File_actors_feature_inline_inline_proto != nil {
+func init() { file_actors_feature_automation_inline_inline_proto_init() }
+func file_actors_feature_automation_inline_inline_proto_init() {
+	if File_actors_feature_automation_inline_inline_proto != nil {
 		return
 	}
 	file_actors_conversation_markup_proto_init()
-	file_actors_feature_bots_bots_proto_init()
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_automation_bots_bots_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_inline_inline_proto_rawDesc), len(file_actors_feature_inline_inline_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automation_inline_inline_proto_rawDesc), len(file_actors_feature_automation_inline_inline_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_inline_inline_proto_goTypes,
-		DependencyIndexes: file_actors_feature_inline_inline_proto_depIdxs,
-		MessageInfos:      file_actors_feature_inline_inline_proto_msgTypes,
+		GoTypes:           file_actors_feature_automation_inline_inline_proto_goTypes,
+		DependencyIndexes: file_actors_feature_automation_inline_inline_proto_depIdxs,
+		MessageInfos:      file_actors_feature_automation_inline_inline_proto_msgTypes,
 	}.Build()
-	File_actors_feature_inline_inline_proto = out.File
-	file_actors_feature_inline_inline_proto_goTypes = nil
-	file_actors_feature_inline_inline_proto_depIdxs = nil
+	File_actors_feature_automation_inline_inline_proto = out.File
+	file_actors_feature_automation_inline_inline_proto_goTypes = nil
+	file_actors_feature_automation_inline_inline_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/nearby/interests.proto
+// source: actors/feature/location/nearby/interests.proto
 
 package pb
 
@@ -32,7 +32,7 @@ type SetInterestsRequest struct {
 
 func (x *SetInterestsRequest) Reset() {
 	*x = SetInterestsRequest{}
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[0]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -44,7 +44,7 @@ func (x *SetInterestsRequest) String() string {
 func (*SetInterestsRequest) ProtoMessage() {}
 
 func (x *SetInterestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[0]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -57,7 +57,7 @@ func (x *SetInterestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetInterestsRequest.ProtoReflect.Descriptor instead.
 func (*SetInterestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_location_nearby_interests_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SetInterestsRequest) GetTags() []string {
@@ -75,7 +75,7 @@ type SetInterestsResponse struct {
 
 func (x *SetInterestsResponse) Reset() {
 	*x = SetInterestsResponse{}
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[1]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -87,7 +87,7 @@ func (x *SetInterestsResponse) String() string {
 func (*SetInterestsResponse) ProtoMessage() {}
 
 func (x *SetInterestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[1]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -100,7 +100,7 @@ func (x *SetInterestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetInterestsResponse.ProtoReflect.Descriptor instead.
 func (*SetInterestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_location_nearby_interests_proto_rawDescGZIP(), []int{1}
 }
 
 type PauseInterestsRequest struct {
@@ -113,7 +113,7 @@ type PauseInterestsRequest struct {
 
 func (x *PauseInterestsRequest) Reset() {
 	*x = PauseInterestsRequest{}
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[2]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -125,7 +125,7 @@ func (x *PauseInterestsRequest) String() string {
 func (*PauseInterestsRequest) ProtoMessage() {}
 
 func (x *PauseInterestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[2]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -138,7 +138,7 @@ func (x *PauseInterestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseInterestsRequest.ProtoReflect.Descriptor instead.
 func (*PauseInterestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_location_nearby_interests_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PauseInterestsRequest) GetRequestId() string {
@@ -163,7 +163,7 @@ type PauseInterestsResponse struct {
 
 func (x *PauseInterestsResponse) Reset() {
 	*x = PauseInterestsResponse{}
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[3]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +175,7 @@ func (x *PauseInterestsResponse) String() string {
 func (*PauseInterestsResponse) ProtoMessage() {}
 
 func (x *PauseInterestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[3]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +188,7 @@ func (x *PauseInterestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseInterestsResponse.ProtoReflect.Descriptor instead.
 func (*PauseInterestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_location_nearby_interests_proto_rawDescGZIP(), []int{3}
 }
 
 type GetInterestsRequest struct {
@@ -199,7 +199,7 @@ type GetInterestsRequest struct {
 
 func (x *GetInterestsRequest) Reset() {
 	*x = GetInterestsRequest{}
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[4]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -211,7 +211,7 @@ func (x *GetInterestsRequest) String() string {
 func (*GetInterestsRequest) ProtoMessage() {}
 
 func (x *GetInterestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[4]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -224,7 +224,7 @@ func (x *GetInterestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInterestsRequest.ProtoReflect.Descriptor instead.
 func (*GetInterestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_location_nearby_interests_proto_rawDescGZIP(), []int{4}
 }
 
 type GetInterestsResponse struct {
@@ -239,7 +239,7 @@ type GetInterestsResponse struct {
 
 func (x *GetInterestsResponse) Reset() {
 	*x = GetInterestsResponse{}
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[5]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -251,7 +251,7 @@ func (x *GetInterestsResponse) String() string {
 func (*GetInterestsResponse) ProtoMessage() {}
 
 func (x *GetInterestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[5]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -264,7 +264,7 @@ func (x *GetInterestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInterestsResponse.ProtoReflect.Descriptor instead.
 func (*GetInterestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_location_nearby_interests_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetInterestsResponse) GetTags() []string {
@@ -291,7 +291,7 @@ type InterestsChanged struct {
 
 func (x *InterestsChanged) Reset() {
 	*x = InterestsChanged{}
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[6]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -303,7 +303,7 @@ func (x *InterestsChanged) String() string {
 func (*InterestsChanged) ProtoMessage() {}
 
 func (x *InterestsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[6]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -316,7 +316,7 @@ func (x *InterestsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InterestsChanged.ProtoReflect.Descriptor instead.
 func (*InterestsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_location_nearby_interests_proto_rawDescGZIP(), []int{6}
 }
 
 // OwnInterests stores the user's interest tags.
@@ -330,7 +330,7 @@ type OwnInterests struct {
 
 func (x *OwnInterests) Reset() {
 	*x = OwnInterests{}
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[7]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -342,7 +342,7 @@ func (x *OwnInterests) String() string {
 func (*OwnInterests) ProtoMessage() {}
 
 func (x *OwnInterests) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[7]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -355,7 +355,7 @@ func (x *OwnInterests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnInterests.ProtoReflect.Descriptor instead.
 func (*OwnInterests) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_location_nearby_interests_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OwnInterests) GetInterests() []string {
@@ -382,7 +382,7 @@ type InterestQuota struct {
 
 func (x *InterestQuota) Reset() {
 	*x = InterestQuota{}
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[8]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -394,7 +394,7 @@ func (x *InterestQuota) String() string {
 func (*InterestQuota) ProtoMessage() {}
 
 func (x *InterestQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_interests_proto_msgTypes[8]
+	mi := &file_actors_feature_location_nearby_interests_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -407,7 +407,7 @@ func (x *InterestQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InterestQuota.ProtoReflect.Descriptor instead.
 func (*InterestQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_location_nearby_interests_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *InterestQuota) GetCountsUntil() int64 {
@@ -417,11 +417,11 @@ func (x *InterestQuota) GetCountsUntil() int64 {
 	return 0
 }
 
-var File_actors_feature_nearby_interests_proto protoreflect.FileDescriptor
+var File_actors_feature_location_nearby_interests_proto protoreflect.FileDescriptor
 
-const file_actors_feature_nearby_interests_proto_rawDesc = "" +
+const file_actors_feature_location_nearby_interests_proto_rawDesc = "" +
 	"\n" +
-	"%actors/feature/nearby/interests.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"/\n" +
+	".actors/feature/location/nearby/interests.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"/\n" +
 	"\x13SetInterestsRequest\x12\x18\n" +
 	"\x04tags\x18\x01 \x03(\tB\x04\xb8\xb5\x18\x01R\x04tags\"\x16\n" +
 	"\x14SetInterestsResponse\"N\n" +
@@ -446,19 +446,19 @@ const file_actors_feature_nearby_interests_proto_rawDesc = "" +
 	"\x03Get\x12\x1c.kith.v1.GetInterestsRequest\x1a\x1d.kith.v1.GetInterestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_nearby_interests_proto_rawDescOnce sync.Once
-	file_actors_feature_nearby_interests_proto_rawDescData []byte
+	file_actors_feature_location_nearby_interests_proto_rawDescOnce sync.Once
+	file_actors_feature_location_nearby_interests_proto_rawDescData []byte
 )
 
-func file_actors_feature_nearby_interests_proto_rawDescGZIP() []byte {
-	file_actors_feature_nearby_interests_proto_rawDescOnce.Do(func() {
-		file_actors_feature_nearby_interests_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_nearby_interests_proto_rawDesc), len(file_actors_feature_nearby_interests_proto_rawDesc)))
+func file_actors_feature_location_nearby_interests_proto_rawDescGZIP() []byte {
+	file_actors_feature_location_nearby_interests_proto_rawDescOnce.Do(func() {
+		file_actors_feature_location_nearby_interests_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_location_nearby_interests_proto_rawDesc), len(file_actors_feature_location_nearby_interests_proto_rawDesc)))
 	})
-	return file_actors_feature_nearby_interests_proto_rawDescData
+	return file_actors_feature_location_nearby_interests_proto_rawDescData
 }
 
-var file_actors_feature_nearby_interests_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
-var file_actors_feature_nearby_interests_proto_goTypes = []any{
+var file_actors_feature_location_nearby_interests_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_actors_feature_location_nearby_interests_proto_goTypes = []any{
 	(*SetInterestsRequest)(nil),    // 0: kith.v1.SetInterestsRequest
 	(*SetInterestsResponse)(nil),   // 1: kith.v1.SetInterestsResponse
 	(*PauseInterestsRequest)(nil),  // 2: kith.v1.PauseInterestsRequest
@@ -469,7 +469,7 @@ var file_actors_feature_nearby_interests_proto_goTypes = []any{
 	(*OwnInterests)(nil),           // 7: kith.v1.OwnInterests
 	(*InterestQuota)(nil),          // 8: kith.v1.InterestQuota
 }
-var file_actors_feature_nearby_interests_proto_depIdxs = []int32{
+var file_actors_feature_location_nearby_interests_proto_depIdxs = []int32{
 	0, // 0: kith.v1.Interests.Set:input_type -> kith.v1.SetInterestsRequest
 	2, // 1: kith.v1.Interests.Pause:input_type -> kith.v1.PauseInterestsRequest
 	4, // 2: kith.v1.Interests.Get:input_type -> kith.v1.GetInterestsRequest
@@ -483,9 +483,9 @@ var file_actors_feature_nearby_interests_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_nearby_interests_proto_init() }
-func file_actors_feature_nearby_interests_proto_init() {
-	if File_actors_feature_nearby_interests_proto != nil {
+func init() { file_actors_feature_location_nearby_interests_proto_init() }
+func file_actors_feature_location_nearby_interests_proto_init() {
+	if File_actors_feature_location_nearby_interests_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -493,17 +493,17 @@ func file_actors_feature_nearby_interests_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_nearby_interests_proto_rawDesc), len(file_actors_feature_nearby_interests_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_location_nearby_interests_proto_rawDesc), len(file_actors_feature_location_nearby_interests_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_nearby_interests_proto_goTypes,
-		DependencyIndexes: file_actors_feature_nearby_interests_proto_depIdxs,
-		MessageInfos:      file_actors_feature_nearby_interests_proto_msgTypes,
+		GoTypes:           file_actors_feature_location_nearby_interests_proto_goTypes,
+		DependencyIndexes: file_actors_feature_location_nearby_interests_proto_depIdxs,
+		MessageInfos:      file_actors_feature_location_nearby_interests_proto_msgTypes,
 	}.Build()
-	File_actors_feature_nearby_interests_proto = out.File
-	file_actors_feature_nearby_interests_proto_goTypes = nil
-	file_actors_feature_nearby_interests_proto_depIdxs = nil
+	File_actors_feature_location_nearby_interests_proto = out.File
+	file_actors_feature_location_nearby_interests_proto_goTypes = nil
+	file_actors_feature_location_nearby_interests_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/keys/keys.proto
+// source: actors/feature/e2ee/keys/keys.proto
 
 package pb
 
@@ -32,7 +32,7 @@ type DeviceAddress struct {
 
 func (x *DeviceAddress) Reset() {
 	*x = DeviceAddress{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[0]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -44,7 +44,7 @@ func (x *DeviceAddress) String() string {
 func (*DeviceAddress) ProtoMessage() {}
 
 func (x *DeviceAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[0]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -57,7 +57,7 @@ func (x *DeviceAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAddress.ProtoReflect.Descriptor instead.
 func (*DeviceAddress) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *DeviceAddress) GetUserId() string {
@@ -85,7 +85,7 @@ type Prekey struct {
 
 func (x *Prekey) Reset() {
 	*x = Prekey{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[1]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -97,7 +97,7 @@ func (x *Prekey) String() string {
 func (*Prekey) ProtoMessage() {}
 
 func (x *Prekey) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[1]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -110,7 +110,7 @@ func (x *Prekey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Prekey.ProtoReflect.Descriptor instead.
 func (*Prekey) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *Prekey) GetId() string {
@@ -141,7 +141,7 @@ type UserKeys struct {
 
 func (x *UserKeys) Reset() {
 	*x = UserKeys{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[2]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -153,7 +153,7 @@ func (x *UserKeys) String() string {
 func (*UserKeys) ProtoMessage() {}
 
 func (x *UserKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[2]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -166,7 +166,7 @@ func (x *UserKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserKeys.ProtoReflect.Descriptor instead.
 func (*UserKeys) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *UserKeys) GetUserId() string {
@@ -212,7 +212,7 @@ type KeyStatusRequest struct {
 
 func (x *KeyStatusRequest) Reset() {
 	*x = KeyStatusRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[3]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -224,7 +224,7 @@ func (x *KeyStatusRequest) String() string {
 func (*KeyStatusRequest) ProtoMessage() {}
 
 func (x *KeyStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[3]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -237,7 +237,7 @@ func (x *KeyStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyStatusRequest.ProtoReflect.Descriptor instead.
 func (*KeyStatusRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{3}
 }
 
 type KeyStatusResponse struct {
@@ -253,7 +253,7 @@ type KeyStatusResponse struct {
 
 func (x *KeyStatusResponse) Reset() {
 	*x = KeyStatusResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[4]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -265,7 +265,7 @@ func (x *KeyStatusResponse) String() string {
 func (*KeyStatusResponse) ProtoMessage() {}
 
 func (x *KeyStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[4]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -278,7 +278,7 @@ func (x *KeyStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyStatusResponse.ProtoReflect.Descriptor instead.
 func (*KeyStatusResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *KeyStatusResponse) GetAvailable() bool {
@@ -330,7 +330,7 @@ type SetIdentityRequest struct {
 
 func (x *SetIdentityRequest) Reset() {
 	*x = SetIdentityRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[5]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -342,7 +342,7 @@ func (x *SetIdentityRequest) String() string {
 func (*SetIdentityRequest) ProtoMessage() {}
 
 func (x *SetIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[5]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -355,7 +355,7 @@ func (x *SetIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetIdentityRequest.ProtoReflect.Descriptor instead.
 func (*SetIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SetIdentityRequest) GetRequestId() string {
@@ -408,7 +408,7 @@ type SetIdentityResponse struct {
 
 func (x *SetIdentityResponse) Reset() {
 	*x = SetIdentityResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[6]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -420,7 +420,7 @@ func (x *SetIdentityResponse) String() string {
 func (*SetIdentityResponse) ProtoMessage() {}
 
 func (x *SetIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[6]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -433,7 +433,7 @@ func (x *SetIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetIdentityResponse.ProtoReflect.Descriptor instead.
 func (*SetIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{6}
 }
 
 type PublishKeysRequest struct {
@@ -451,7 +451,7 @@ type PublishKeysRequest struct {
 
 func (x *PublishKeysRequest) Reset() {
 	*x = PublishKeysRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[7]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -463,7 +463,7 @@ func (x *PublishKeysRequest) String() string {
 func (*PublishKeysRequest) ProtoMessage() {}
 
 func (x *PublishKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[7]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -476,7 +476,7 @@ func (x *PublishKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishKeysRequest.ProtoReflect.Descriptor instead.
 func (*PublishKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PublishKeysRequest) GetAddress() string {
@@ -524,7 +524,7 @@ type PublishKeysResponse struct {
 
 func (x *PublishKeysResponse) Reset() {
 	*x = PublishKeysResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[8]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -536,7 +536,7 @@ func (x *PublishKeysResponse) String() string {
 func (*PublishKeysResponse) ProtoMessage() {}
 
 func (x *PublishKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[8]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -549,7 +549,7 @@ func (x *PublishKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishKeysResponse.ProtoReflect.Descriptor instead.
 func (*PublishKeysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PublishKeysResponse) GetOneTimeKeys() uint32 {
@@ -575,7 +575,7 @@ type GetKeysRequest struct {
 
 func (x *GetKeysRequest) Reset() {
 	*x = GetKeysRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[9]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -587,7 +587,7 @@ func (x *GetKeysRequest) String() string {
 func (*GetKeysRequest) ProtoMessage() {}
 
 func (x *GetKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[9]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -600,7 +600,7 @@ func (x *GetKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeysRequest.ProtoReflect.Descriptor instead.
 func (*GetKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetKeysRequest) GetUserIds() []string {
@@ -621,7 +621,7 @@ type GetKeysResponse struct {
 
 func (x *GetKeysResponse) Reset() {
 	*x = GetKeysResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[10]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -633,7 +633,7 @@ func (x *GetKeysResponse) String() string {
 func (*GetKeysResponse) ProtoMessage() {}
 
 func (x *GetKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[10]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -646,7 +646,7 @@ func (x *GetKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeysResponse.ProtoReflect.Descriptor instead.
 func (*GetKeysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetKeysResponse) GetUsers() []*UserKeys {
@@ -665,7 +665,7 @@ type LookupKeysRequest struct {
 
 func (x *LookupKeysRequest) Reset() {
 	*x = LookupKeysRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[11]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -677,7 +677,7 @@ func (x *LookupKeysRequest) String() string {
 func (*LookupKeysRequest) ProtoMessage() {}
 
 func (x *LookupKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[11]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -690,7 +690,7 @@ func (x *LookupKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupKeysRequest.ProtoReflect.Descriptor instead.
 func (*LookupKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LookupKeysRequest) GetUserId() string {
@@ -709,7 +709,7 @@ type ClaimKeysRequest struct {
 
 func (x *ClaimKeysRequest) Reset() {
 	*x = ClaimKeysRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[12]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -721,7 +721,7 @@ func (x *ClaimKeysRequest) String() string {
 func (*ClaimKeysRequest) ProtoMessage() {}
 
 func (x *ClaimKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[12]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -734,7 +734,7 @@ func (x *ClaimKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimKeysRequest.ProtoReflect.Descriptor instead.
 func (*ClaimKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ClaimKeysRequest) GetDevices() []*DeviceAddress {
@@ -753,7 +753,7 @@ type ClaimKeysResponse struct {
 
 func (x *ClaimKeysResponse) Reset() {
 	*x = ClaimKeysResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[13]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +765,7 @@ func (x *ClaimKeysResponse) String() string {
 func (*ClaimKeysResponse) ProtoMessage() {}
 
 func (x *ClaimKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[13]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +778,7 @@ func (x *ClaimKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimKeysResponse.ProtoReflect.Descriptor instead.
 func (*ClaimKeysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ClaimKeysResponse) GetKeys() []*ClaimedKey {
@@ -799,7 +799,7 @@ type ClaimedKey struct {
 
 func (x *ClaimedKey) Reset() {
 	*x = ClaimedKey{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[14]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +811,7 @@ func (x *ClaimedKey) String() string {
 func (*ClaimedKey) ProtoMessage() {}
 
 func (x *ClaimedKey) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[14]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +824,7 @@ func (x *ClaimedKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimedKey.ProtoReflect.Descriptor instead.
 func (*ClaimedKey) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ClaimedKey) GetUserId() string {
@@ -859,7 +859,7 @@ type TakeKeysRequest struct {
 
 func (x *TakeKeysRequest) Reset() {
 	*x = TakeKeysRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[15]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -871,7 +871,7 @@ func (x *TakeKeysRequest) String() string {
 func (*TakeKeysRequest) ProtoMessage() {}
 
 func (x *TakeKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[15]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -884,7 +884,7 @@ func (x *TakeKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeKeysRequest.ProtoReflect.Descriptor instead.
 func (*TakeKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TakeKeysRequest) GetUserId() string {
@@ -917,7 +917,7 @@ type TakeKeysResponse struct {
 
 func (x *TakeKeysResponse) Reset() {
 	*x = TakeKeysResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[16]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -929,7 +929,7 @@ func (x *TakeKeysResponse) String() string {
 func (*TakeKeysResponse) ProtoMessage() {}
 
 func (x *TakeKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[16]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -942,7 +942,7 @@ func (x *TakeKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeKeysResponse.ProtoReflect.Descriptor instead.
 func (*TakeKeysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TakeKeysResponse) GetKeys() []*ClaimedKey {
@@ -961,7 +961,7 @@ type ExpireAddressRequest struct {
 
 func (x *ExpireAddressRequest) Reset() {
 	*x = ExpireAddressRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[17]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +973,7 @@ func (x *ExpireAddressRequest) String() string {
 func (*ExpireAddressRequest) ProtoMessage() {}
 
 func (x *ExpireAddressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[17]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +986,7 @@ func (x *ExpireAddressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireAddressRequest.ProtoReflect.Descriptor instead.
 func (*ExpireAddressRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ExpireAddressRequest) GetAddress() string {
@@ -1004,7 +1004,7 @@ type ExpireAddressResponse struct {
 
 func (x *ExpireAddressResponse) Reset() {
 	*x = ExpireAddressResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[18]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1016,7 +1016,7 @@ func (x *ExpireAddressResponse) String() string {
 func (*ExpireAddressResponse) ProtoMessage() {}
 
 func (x *ExpireAddressResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[18]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1029,7 +1029,7 @@ func (x *ExpireAddressResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireAddressResponse.ProtoReflect.Descriptor instead.
 func (*ExpireAddressResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{18}
 }
 
 type AnnounceAddressesRequest struct {
@@ -1041,7 +1041,7 @@ type AnnounceAddressesRequest struct {
 
 func (x *AnnounceAddressesRequest) Reset() {
 	*x = AnnounceAddressesRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[19]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1053,7 +1053,7 @@ func (x *AnnounceAddressesRequest) String() string {
 func (*AnnounceAddressesRequest) ProtoMessage() {}
 
 func (x *AnnounceAddressesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[19]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1066,7 +1066,7 @@ func (x *AnnounceAddressesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceAddressesRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceAddressesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AnnounceAddressesRequest) GetAfter() uint64 {
@@ -1084,7 +1084,7 @@ type AnnounceAddressesResponse struct {
 
 func (x *AnnounceAddressesResponse) Reset() {
 	*x = AnnounceAddressesResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[20]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1096,7 +1096,7 @@ func (x *AnnounceAddressesResponse) String() string {
 func (*AnnounceAddressesResponse) ProtoMessage() {}
 
 func (x *AnnounceAddressesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[20]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1109,7 +1109,7 @@ func (x *AnnounceAddressesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceAddressesResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceAddressesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{20}
 }
 
 // An OutgoingEnvelope is encrypted data for one device.
@@ -1126,7 +1126,7 @@ type OutgoingEnvelope struct {
 
 func (x *OutgoingEnvelope) Reset() {
 	*x = OutgoingEnvelope{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[21]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1138,7 @@ func (x *OutgoingEnvelope) String() string {
 func (*OutgoingEnvelope) ProtoMessage() {}
 
 func (x *OutgoingEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[21]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1151,7 @@ func (x *OutgoingEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutgoingEnvelope.ProtoReflect.Descriptor instead.
 func (*OutgoingEnvelope) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *OutgoingEnvelope) GetUserId() string {
@@ -1201,7 +1201,7 @@ type SendEnvelopesRequest struct {
 
 func (x *SendEnvelopesRequest) Reset() {
 	*x = SendEnvelopesRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[22]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1213,7 +1213,7 @@ func (x *SendEnvelopesRequest) String() string {
 func (*SendEnvelopesRequest) ProtoMessage() {}
 
 func (x *SendEnvelopesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[22]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1226,7 +1226,7 @@ func (x *SendEnvelopesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendEnvelopesRequest.ProtoReflect.Descriptor instead.
 func (*SendEnvelopesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SendEnvelopesRequest) GetEnvelopes() []*OutgoingEnvelope {
@@ -1256,7 +1256,7 @@ type SendEnvelopesResponse struct {
 
 func (x *SendEnvelopesResponse) Reset() {
 	*x = SendEnvelopesResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[23]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1268,7 +1268,7 @@ func (x *SendEnvelopesResponse) String() string {
 func (*SendEnvelopesResponse) ProtoMessage() {}
 
 func (x *SendEnvelopesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[23]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1281,7 +1281,7 @@ func (x *SendEnvelopesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendEnvelopesResponse.ProtoReflect.Descriptor instead.
 func (*SendEnvelopesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SendEnvelopesResponse) GetMissing() []*DeviceAddress {
@@ -1318,7 +1318,7 @@ type DeliverEnvelopesRequest struct {
 
 func (x *DeliverEnvelopesRequest) Reset() {
 	*x = DeliverEnvelopesRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[24]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1330,7 +1330,7 @@ func (x *DeliverEnvelopesRequest) String() string {
 func (*DeliverEnvelopesRequest) ProtoMessage() {}
 
 func (x *DeliverEnvelopesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[24]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1343,7 +1343,7 @@ func (x *DeliverEnvelopesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverEnvelopesRequest.ProtoReflect.Descriptor instead.
 func (*DeliverEnvelopesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeliverEnvelopesRequest) GetUserId() string {
@@ -1393,7 +1393,7 @@ type DeliverEnvelopesResponse struct {
 
 func (x *DeliverEnvelopesResponse) Reset() {
 	*x = DeliverEnvelopesResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[25]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +1405,7 @@ func (x *DeliverEnvelopesResponse) String() string {
 func (*DeliverEnvelopesResponse) ProtoMessage() {}
 
 func (x *DeliverEnvelopesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[25]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1418,7 +1418,7 @@ func (x *DeliverEnvelopesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverEnvelopesResponse.ProtoReflect.Descriptor instead.
 func (*DeliverEnvelopesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeliverEnvelopesResponse) GetMissing() []string {
@@ -1458,7 +1458,7 @@ type ReadMailboxRequest struct {
 
 func (x *ReadMailboxRequest) Reset() {
 	*x = ReadMailboxRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[26]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1470,7 +1470,7 @@ func (x *ReadMailboxRequest) String() string {
 func (*ReadMailboxRequest) ProtoMessage() {}
 
 func (x *ReadMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[26]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1483,7 +1483,7 @@ func (x *ReadMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMailboxRequest.ProtoReflect.Descriptor instead.
 func (*ReadMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReadMailboxRequest) GetAddress() string {
@@ -1505,7 +1505,7 @@ type ReadMailboxResponse struct {
 
 func (x *ReadMailboxResponse) Reset() {
 	*x = ReadMailboxResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[27]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1517,7 +1517,7 @@ func (x *ReadMailboxResponse) String() string {
 func (*ReadMailboxResponse) ProtoMessage() {}
 
 func (x *ReadMailboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[27]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1530,7 +1530,7 @@ func (x *ReadMailboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMailboxResponse.ProtoReflect.Descriptor instead.
 func (*ReadMailboxResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReadMailboxResponse) GetEnvelopes() []*ReadMailboxResponse_Item {
@@ -1571,7 +1571,7 @@ type AckMailboxRequest struct {
 
 func (x *AckMailboxRequest) Reset() {
 	*x = AckMailboxRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[28]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1583,7 @@ func (x *AckMailboxRequest) String() string {
 func (*AckMailboxRequest) ProtoMessage() {}
 
 func (x *AckMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[28]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1596,7 @@ func (x *AckMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AckMailboxRequest.ProtoReflect.Descriptor instead.
 func (*AckMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AckMailboxRequest) GetAddress() string {
@@ -1621,7 +1621,7 @@ type AckMailboxResponse struct {
 
 func (x *AckMailboxResponse) Reset() {
 	*x = AckMailboxResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[29]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1633,7 +1633,7 @@ func (x *AckMailboxResponse) String() string {
 func (*AckMailboxResponse) ProtoMessage() {}
 
 func (x *AckMailboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[29]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1646,7 +1646,7 @@ func (x *AckMailboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AckMailboxResponse.ProtoReflect.Descriptor instead.
 func (*AckMailboxResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{29}
 }
 
 type MailboxPassRequest struct {
@@ -1659,7 +1659,7 @@ type MailboxPassRequest struct {
 
 func (x *MailboxPassRequest) Reset() {
 	*x = MailboxPassRequest{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[30]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1671,7 +1671,7 @@ func (x *MailboxPassRequest) String() string {
 func (*MailboxPassRequest) ProtoMessage() {}
 
 func (x *MailboxPassRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[30]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1684,7 +1684,7 @@ func (x *MailboxPassRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxPassRequest.ProtoReflect.Descriptor instead.
 func (*MailboxPassRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MailboxPassRequest) GetAddress() string {
@@ -1710,7 +1710,7 @@ type MailboxPassResponse struct {
 
 func (x *MailboxPassResponse) Reset() {
 	*x = MailboxPassResponse{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[31]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1722,7 +1722,7 @@ func (x *MailboxPassResponse) String() string {
 func (*MailboxPassResponse) ProtoMessage() {}
 
 func (x *MailboxPassResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[31]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1735,7 +1735,7 @@ func (x *MailboxPassResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxPassResponse.ProtoReflect.Descriptor instead.
 func (*MailboxPassResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MailboxPassResponse) GetPass() []byte {
@@ -1754,7 +1754,7 @@ type KeysChanged struct {
 
 func (x *KeysChanged) Reset() {
 	*x = KeysChanged{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[32]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1766,7 +1766,7 @@ func (x *KeysChanged) String() string {
 func (*KeysChanged) ProtoMessage() {}
 
 func (x *KeysChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[32]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1779,7 +1779,7 @@ func (x *KeysChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeysChanged.ProtoReflect.Descriptor instead.
 func (*KeysChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{32}
 }
 
 // MailboxChanged is sent to a user's devices when a mailbox receives an envelope, or runs low on one-time
@@ -1793,7 +1793,7 @@ type MailboxChanged struct {
 
 func (x *MailboxChanged) Reset() {
 	*x = MailboxChanged{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[33]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1805,7 @@ func (x *MailboxChanged) String() string {
 func (*MailboxChanged) ProtoMessage() {}
 
 func (x *MailboxChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[33]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1818,7 @@ func (x *MailboxChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxChanged.ProtoReflect.Descriptor instead.
 func (*MailboxChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *MailboxChanged) GetAddress() string {
@@ -1841,7 +1841,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[34]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1853,7 +1853,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[34]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1866,7 +1866,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Identity) GetMasterKey() string {
@@ -1915,7 +1915,7 @@ type DeviceKeys struct {
 
 func (x *DeviceKeys) Reset() {
 	*x = DeviceKeys{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[35]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1927,7 +1927,7 @@ func (x *DeviceKeys) String() string {
 func (*DeviceKeys) ProtoMessage() {}
 
 func (x *DeviceKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[35]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1940,7 +1940,7 @@ func (x *DeviceKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceKeys.ProtoReflect.Descriptor instead.
 func (*DeviceKeys) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeviceKeys) GetDeviceId() string {
@@ -2002,7 +2002,7 @@ type OneTimeKey struct {
 
 func (x *OneTimeKey) Reset() {
 	*x = OneTimeKey{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[36]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2014,7 +2014,7 @@ func (x *OneTimeKey) String() string {
 func (*OneTimeKey) ProtoMessage() {}
 
 func (x *OneTimeKey) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[36]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2027,7 +2027,7 @@ func (x *OneTimeKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OneTimeKey.ProtoReflect.Descriptor instead.
 func (*OneTimeKey) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *OneTimeKey) GetKey() *Prekey {
@@ -2051,7 +2051,7 @@ type MailboxState struct {
 
 func (x *MailboxState) Reset() {
 	*x = MailboxState{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[37]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2063,7 @@ func (x *MailboxState) String() string {
 func (*MailboxState) ProtoMessage() {}
 
 func (x *MailboxState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[37]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2076,7 +2076,7 @@ func (x *MailboxState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxState.ProtoReflect.Descriptor instead.
 func (*MailboxState) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MailboxState) GetLast() uint64 {
@@ -2120,7 +2120,7 @@ type Envelope struct {
 
 func (x *Envelope) Reset() {
 	*x = Envelope{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[38]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2132,7 +2132,7 @@ func (x *Envelope) String() string {
 func (*Envelope) ProtoMessage() {}
 
 func (x *Envelope) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[38]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2145,7 +2145,7 @@ func (x *Envelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Envelope.ProtoReflect.Descriptor instead.
 func (*Envelope) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Envelope) GetBody() []byte {
@@ -2185,7 +2185,7 @@ type EncryptedDialog struct {
 
 func (x *EncryptedDialog) Reset() {
 	*x = EncryptedDialog{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[39]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2197,7 @@ func (x *EncryptedDialog) String() string {
 func (*EncryptedDialog) ProtoMessage() {}
 
 func (x *EncryptedDialog) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[39]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2210,7 @@ func (x *EncryptedDialog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncryptedDialog.ProtoReflect.Descriptor instead.
 func (*EncryptedDialog) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{39}
 }
 
 type UserKeys_Device struct {
@@ -2223,7 +2223,7 @@ type UserKeys_Device struct {
 
 func (x *UserKeys_Device) Reset() {
 	*x = UserKeys_Device{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[40]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2235,7 @@ func (x *UserKeys_Device) String() string {
 func (*UserKeys_Device) ProtoMessage() {}
 
 func (x *UserKeys_Device) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[40]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2248,7 @@ func (x *UserKeys_Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserKeys_Device.ProtoReflect.Descriptor instead.
 func (*UserKeys_Device) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{2, 0}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{2, 0}
 }
 
 func (x *UserKeys_Device) GetAddress() string {
@@ -2280,7 +2280,7 @@ type ReadMailboxResponse_Item struct {
 
 func (x *ReadMailboxResponse_Item) Reset() {
 	*x = ReadMailboxResponse_Item{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[41]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2292,7 @@ func (x *ReadMailboxResponse_Item) String() string {
 func (*ReadMailboxResponse_Item) ProtoMessage() {}
 
 func (x *ReadMailboxResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[41]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2305,7 @@ func (x *ReadMailboxResponse_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMailboxResponse_Item.ProtoReflect.Descriptor instead.
 func (*ReadMailboxResponse_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{27, 0}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{27, 0}
 }
 
 func (x *ReadMailboxResponse_Item) GetNumber() uint64 {
@@ -2347,7 +2347,7 @@ type MailboxState_Share struct {
 
 func (x *MailboxState_Share) Reset() {
 	*x = MailboxState_Share{}
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[42]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2359,7 +2359,7 @@ func (x *MailboxState_Share) String() string {
 func (*MailboxState_Share) ProtoMessage() {}
 
 func (x *MailboxState_Share) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_keys_keys_proto_msgTypes[42]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2372,7 +2372,7 @@ func (x *MailboxState_Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxState_Share.ProtoReflect.Descriptor instead.
 func (*MailboxState_Share) Descriptor() ([]byte, []int) {
-	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{37, 0}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *MailboxState_Share) GetTag() uint32 {
@@ -2389,11 +2389,11 @@ func (x *MailboxState_Share) GetBytes() uint64 {
 	return 0
 }
 
-var File_actors_feature_keys_keys_proto protoreflect.FileDescriptor
+var File_actors_feature_e2ee_keys_keys_proto protoreflect.FileDescriptor
 
-const file_actors_feature_keys_keys_proto_rawDesc = "" +
+const file_actors_feature_e2ee_keys_keys_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/keys/keys.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"B\n" +
+	"#actors/feature/e2ee/keys/keys.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"B\n" +
 	"\rDeviceAddress\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\"*\n" +
@@ -2579,19 +2579,19 @@ const file_actors_feature_keys_keys_proto_rawDesc = "" +
 	"\x11identity replaced\x12\x15encryption keys reset\x1a0ключи шифрования сброшены\"\x15加密密钥已重置Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_keys_keys_proto_rawDescOnce sync.Once
-	file_actors_feature_keys_keys_proto_rawDescData []byte
+	file_actors_feature_e2ee_keys_keys_proto_rawDescOnce sync.Once
+	file_actors_feature_e2ee_keys_keys_proto_rawDescData []byte
 )
 
-func file_actors_feature_keys_keys_proto_rawDescGZIP() []byte {
-	file_actors_feature_keys_keys_proto_rawDescOnce.Do(func() {
-		file_actors_feature_keys_keys_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_keys_keys_proto_rawDesc), len(file_actors_feature_keys_keys_proto_rawDesc)))
+func file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP() []byte {
+	file_actors_feature_e2ee_keys_keys_proto_rawDescOnce.Do(func() {
+		file_actors_feature_e2ee_keys_keys_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_e2ee_keys_keys_proto_rawDesc), len(file_actors_feature_e2ee_keys_keys_proto_rawDesc)))
 	})
-	return file_actors_feature_keys_keys_proto_rawDescData
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescData
 }
 
-var file_actors_feature_keys_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
-var file_actors_feature_keys_keys_proto_goTypes = []any{
+var file_actors_feature_e2ee_keys_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_actors_feature_e2ee_keys_keys_proto_goTypes = []any{
 	(*DeviceAddress)(nil),             // 0: kith.v1.DeviceAddress
 	(*Prekey)(nil),                    // 1: kith.v1.Prekey
 	(*UserKeys)(nil),                  // 2: kith.v1.UserKeys
@@ -2636,7 +2636,7 @@ var file_actors_feature_keys_keys_proto_goTypes = []any{
 	(*ReadMailboxResponse_Item)(nil),  // 41: kith.v1.ReadMailboxResponse.Item
 	(*MailboxState_Share)(nil),        // 42: kith.v1.MailboxState.Share
 }
-var file_actors_feature_keys_keys_proto_depIdxs = []int32{
+var file_actors_feature_e2ee_keys_keys_proto_depIdxs = []int32{
 	40, // 0: kith.v1.UserKeys.devices:type_name -> kith.v1.UserKeys.Device
 	2,  // 1: kith.v1.KeyStatusResponse.keys:type_name -> kith.v1.UserKeys
 	1,  // 2: kith.v1.PublishKeysRequest.one_time_keys:type_name -> kith.v1.Prekey
@@ -2689,9 +2689,9 @@ var file_actors_feature_keys_keys_proto_depIdxs = []int32{
 	0,  // [0:17] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_keys_keys_proto_init() }
-func file_actors_feature_keys_keys_proto_init() {
-	if File_actors_feature_keys_keys_proto != nil {
+func init() { file_actors_feature_e2ee_keys_keys_proto_init() }
+func file_actors_feature_e2ee_keys_keys_proto_init() {
+	if File_actors_feature_e2ee_keys_keys_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -2699,17 +2699,17 @@ func file_actors_feature_keys_keys_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_keys_keys_proto_rawDesc), len(file_actors_feature_keys_keys_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_e2ee_keys_keys_proto_rawDesc), len(file_actors_feature_e2ee_keys_keys_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
-		GoTypes:           file_actors_feature_keys_keys_proto_goTypes,
-		DependencyIndexes: file_actors_feature_keys_keys_proto_depIdxs,
-		MessageInfos:      file_actors_feature_keys_keys_proto_msgTypes,
+		GoTypes:           file_actors_feature_e2ee_keys_keys_proto_goTypes,
+		DependencyIndexes: file_actors_feature_e2ee_keys_keys_proto_depIdxs,
+		MessageInfos:      file_actors_feature_e2ee_keys_keys_proto_msgTypes,
 	}.Build()
-	File_actors_feature_keys_keys_proto = out.File
-	file_actors_feature_keys_keys_proto_goTypes = nil
-	file_actors_feature_keys_keys_proto_depIdxs = nil
+	File_actors_feature_e2ee_keys_keys_proto = out.File
+	file_actors_feature_e2ee_keys_keys_proto_goTypes = nil
+	file_actors_feature_e2ee_keys_keys_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/live/live.proto
+// source: actors/feature/location/live/live.proto
 
 package pb
 
@@ -34,7 +34,7 @@ type LivePoint struct {
 
 func (x *LivePoint) Reset() {
 	*x = LivePoint{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[0]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -46,7 +46,7 @@ func (x *LivePoint) String() string {
 func (*LivePoint) ProtoMessage() {}
 
 func (x *LivePoint) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[0]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -59,7 +59,7 @@ func (x *LivePoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LivePoint.ProtoReflect.Descriptor instead.
 func (*LivePoint) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *LivePoint) GetLatitude() float64 {
@@ -101,7 +101,7 @@ type StartLiveRequest struct {
 
 func (x *StartLiveRequest) Reset() {
 	*x = StartLiveRequest{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[1]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -113,7 +113,7 @@ func (x *StartLiveRequest) String() string {
 func (*StartLiveRequest) ProtoMessage() {}
 
 func (x *StartLiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[1]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -126,7 +126,7 @@ func (x *StartLiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartLiveRequest.ProtoReflect.Descriptor instead.
 func (*StartLiveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *StartLiveRequest) GetConversationId() uint64 {
@@ -160,7 +160,7 @@ type StartLiveResponse struct {
 
 func (x *StartLiveResponse) Reset() {
 	*x = StartLiveResponse{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[2]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -172,7 +172,7 @@ func (x *StartLiveResponse) String() string {
 func (*StartLiveResponse) ProtoMessage() {}
 
 func (x *StartLiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[2]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -185,7 +185,7 @@ func (x *StartLiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartLiveResponse.ProtoReflect.Descriptor instead.
 func (*StartLiveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *StartLiveResponse) GetSeq() uint64 {
@@ -217,7 +217,7 @@ type MoveLiveRequest struct {
 
 func (x *MoveLiveRequest) Reset() {
 	*x = MoveLiveRequest{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[3]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -229,7 +229,7 @@ func (x *MoveLiveRequest) String() string {
 func (*MoveLiveRequest) ProtoMessage() {}
 
 func (x *MoveLiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[3]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -242,7 +242,7 @@ func (x *MoveLiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveLiveRequest.ProtoReflect.Descriptor instead.
 func (*MoveLiveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MoveLiveRequest) GetConversationId() uint64 {
@@ -281,7 +281,7 @@ type MoveLiveResponse struct {
 
 func (x *MoveLiveResponse) Reset() {
 	*x = MoveLiveResponse{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[4]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -293,7 +293,7 @@ func (x *MoveLiveResponse) String() string {
 func (*MoveLiveResponse) ProtoMessage() {}
 
 func (x *MoveLiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[4]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -306,7 +306,7 @@ func (x *MoveLiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveLiveResponse.ProtoReflect.Descriptor instead.
 func (*MoveLiveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{4}
 }
 
 type StopLiveRequest struct {
@@ -320,7 +320,7 @@ type StopLiveRequest struct {
 
 func (x *StopLiveRequest) Reset() {
 	*x = StopLiveRequest{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[5]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -332,7 +332,7 @@ func (x *StopLiveRequest) String() string {
 func (*StopLiveRequest) ProtoMessage() {}
 
 func (x *StopLiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[5]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -345,7 +345,7 @@ func (x *StopLiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopLiveRequest.ProtoReflect.Descriptor instead.
 func (*StopLiveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StopLiveRequest) GetConversationId() uint64 {
@@ -377,7 +377,7 @@ type StopLiveResponse struct {
 
 func (x *StopLiveResponse) Reset() {
 	*x = StopLiveResponse{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[6]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -389,7 +389,7 @@ func (x *StopLiveResponse) String() string {
 func (*StopLiveResponse) ProtoMessage() {}
 
 func (x *StopLiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[6]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -402,7 +402,7 @@ func (x *StopLiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopLiveResponse.ProtoReflect.Descriptor instead.
 func (*StopLiveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{6}
 }
 
 type ListLiveRequest struct {
@@ -414,7 +414,7 @@ type ListLiveRequest struct {
 
 func (x *ListLiveRequest) Reset() {
 	*x = ListLiveRequest{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[7]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -426,7 +426,7 @@ func (x *ListLiveRequest) String() string {
 func (*ListLiveRequest) ProtoMessage() {}
 
 func (x *ListLiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[7]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -439,7 +439,7 @@ func (x *ListLiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLiveRequest.ProtoReflect.Descriptor instead.
 func (*ListLiveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListLiveRequest) GetConversationId() uint64 {
@@ -458,7 +458,7 @@ type ListLiveResponse struct {
 
 func (x *ListLiveResponse) Reset() {
 	*x = ListLiveResponse{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[8]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -470,7 +470,7 @@ func (x *ListLiveResponse) String() string {
 func (*ListLiveResponse) ProtoMessage() {}
 
 func (x *ListLiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[8]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -483,7 +483,7 @@ func (x *ListLiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLiveResponse.ProtoReflect.Descriptor instead.
 func (*ListLiveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListLiveResponse) GetLive() []*LiveItem {
@@ -510,7 +510,7 @@ type LiveItem struct {
 
 func (x *LiveItem) Reset() {
 	*x = LiveItem{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[9]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +522,7 @@ func (x *LiveItem) String() string {
 func (*LiveItem) ProtoMessage() {}
 
 func (x *LiveItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[9]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +535,7 @@ func (x *LiveItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveItem.ProtoReflect.Descriptor instead.
 func (*LiveItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LiveItem) GetSeq() uint64 {
@@ -595,7 +595,7 @@ type OwnLiveRequest struct {
 
 func (x *OwnLiveRequest) Reset() {
 	*x = OwnLiveRequest{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[10]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -607,7 +607,7 @@ func (x *OwnLiveRequest) String() string {
 func (*OwnLiveRequest) ProtoMessage() {}
 
 func (x *OwnLiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[10]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -620,7 +620,7 @@ func (x *OwnLiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnLiveRequest.ProtoReflect.Descriptor instead.
 func (*OwnLiveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{10}
 }
 
 type OwnLiveResponse struct {
@@ -633,7 +633,7 @@ type OwnLiveResponse struct {
 
 func (x *OwnLiveResponse) Reset() {
 	*x = OwnLiveResponse{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[11]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +645,7 @@ func (x *OwnLiveResponse) String() string {
 func (*OwnLiveResponse) ProtoMessage() {}
 
 func (x *OwnLiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[11]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +658,7 @@ func (x *OwnLiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnLiveResponse.ProtoReflect.Descriptor instead.
 func (*OwnLiveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *OwnLiveResponse) GetLive() []*OwnLiveResponse_Item {
@@ -685,7 +685,7 @@ type EndLiveRequest struct {
 
 func (x *EndLiveRequest) Reset() {
 	*x = EndLiveRequest{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[12]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -697,7 +697,7 @@ func (x *EndLiveRequest) String() string {
 func (*EndLiveRequest) ProtoMessage() {}
 
 func (x *EndLiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[12]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -710,7 +710,7 @@ func (x *EndLiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLiveRequest.ProtoReflect.Descriptor instead.
 func (*EndLiveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *EndLiveRequest) GetSeq() uint64 {
@@ -735,7 +735,7 @@ type EndLiveResponse struct {
 
 func (x *EndLiveResponse) Reset() {
 	*x = EndLiveResponse{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[13]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -747,7 +747,7 @@ func (x *EndLiveResponse) String() string {
 func (*EndLiveResponse) ProtoMessage() {}
 
 func (x *EndLiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[13]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -760,7 +760,7 @@ func (x *EndLiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLiveResponse.ProtoReflect.Descriptor instead.
 func (*EndLiveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{13}
 }
 
 type MayStartLiveRequest struct {
@@ -772,7 +772,7 @@ type MayStartLiveRequest struct {
 
 func (x *MayStartLiveRequest) Reset() {
 	*x = MayStartLiveRequest{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[14]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -784,7 +784,7 @@ func (x *MayStartLiveRequest) String() string {
 func (*MayStartLiveRequest) ProtoMessage() {}
 
 func (x *MayStartLiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[14]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -797,7 +797,7 @@ func (x *MayStartLiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayStartLiveRequest.ProtoReflect.Descriptor instead.
 func (*MayStartLiveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MayStartLiveRequest) GetConversationId() uint64 {
@@ -816,7 +816,7 @@ type MayStartLiveResponse struct {
 
 func (x *MayStartLiveResponse) Reset() {
 	*x = MayStartLiveResponse{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[15]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +828,7 @@ func (x *MayStartLiveResponse) String() string {
 func (*MayStartLiveResponse) ProtoMessage() {}
 
 func (x *MayStartLiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[15]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +841,7 @@ func (x *MayStartLiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayStartLiveResponse.ProtoReflect.Descriptor instead.
 func (*MayStartLiveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MayStartLiveResponse) GetSource() *LiveSource {
@@ -863,7 +863,7 @@ type NoteLiveRequest struct {
 
 func (x *NoteLiveRequest) Reset() {
 	*x = NoteLiveRequest{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[16]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -875,7 +875,7 @@ func (x *NoteLiveRequest) String() string {
 func (*NoteLiveRequest) ProtoMessage() {}
 
 func (x *NoteLiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[16]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -888,7 +888,7 @@ func (x *NoteLiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLiveRequest.ProtoReflect.Descriptor instead.
 func (*NoteLiveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *NoteLiveRequest) GetConversationId() uint64 {
@@ -927,7 +927,7 @@ type NoteLiveResponse struct {
 
 func (x *NoteLiveResponse) Reset() {
 	*x = NoteLiveResponse{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[17]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -939,7 +939,7 @@ func (x *NoteLiveResponse) String() string {
 func (*NoteLiveResponse) ProtoMessage() {}
 
 func (x *NoteLiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[17]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -952,7 +952,7 @@ func (x *NoteLiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLiveResponse.ProtoReflect.Descriptor instead.
 func (*NoteLiveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{17}
 }
 
 type LiveViewersRequest struct {
@@ -966,7 +966,7 @@ type LiveViewersRequest struct {
 
 func (x *LiveViewersRequest) Reset() {
 	*x = LiveViewersRequest{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[18]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -978,7 +978,7 @@ func (x *LiveViewersRequest) String() string {
 func (*LiveViewersRequest) ProtoMessage() {}
 
 func (x *LiveViewersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[18]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -991,7 +991,7 @@ func (x *LiveViewersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveViewersRequest.ProtoReflect.Descriptor instead.
 func (*LiveViewersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *LiveViewersRequest) GetUserId() string {
@@ -1025,7 +1025,7 @@ type LiveViewersResponse struct {
 
 func (x *LiveViewersResponse) Reset() {
 	*x = LiveViewersResponse{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[19]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1037,7 +1037,7 @@ func (x *LiveViewersResponse) String() string {
 func (*LiveViewersResponse) ProtoMessage() {}
 
 func (x *LiveViewersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[19]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1050,7 +1050,7 @@ func (x *LiveViewersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveViewersResponse.ProtoReflect.Descriptor instead.
 func (*LiveViewersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LiveViewersResponse) GetLasts() bool {
@@ -1081,7 +1081,7 @@ type LiveSource struct {
 
 func (x *LiveSource) Reset() {
 	*x = LiveSource{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[20]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1093,7 +1093,7 @@ func (x *LiveSource) String() string {
 func (*LiveSource) ProtoMessage() {}
 
 func (x *LiveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[20]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1106,7 +1106,7 @@ func (x *LiveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveSource.ProtoReflect.Descriptor instead.
 func (*LiveSource) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *LiveSource) GetDevice() string {
@@ -1134,7 +1134,7 @@ type LiveMoved struct {
 
 func (x *LiveMoved) Reset() {
 	*x = LiveMoved{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[21]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1146,7 +1146,7 @@ func (x *LiveMoved) String() string {
 func (*LiveMoved) ProtoMessage() {}
 
 func (x *LiveMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[21]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1159,7 +1159,7 @@ func (x *LiveMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveMoved.ProtoReflect.Descriptor instead.
 func (*LiveMoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LiveMoved) GetSeq() uint64 {
@@ -1190,7 +1190,7 @@ type CameNear struct {
 
 func (x *CameNear) Reset() {
 	*x = CameNear{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[22]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1202,7 +1202,7 @@ func (x *CameNear) String() string {
 func (*CameNear) ProtoMessage() {}
 
 func (x *CameNear) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[22]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1215,7 +1215,7 @@ func (x *CameNear) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CameNear.ProtoReflect.Descriptor instead.
 func (*CameNear) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CameNear) GetSeq() uint64 {
@@ -1250,7 +1250,7 @@ type LiveEnded struct {
 
 func (x *LiveEnded) Reset() {
 	*x = LiveEnded{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[23]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1262,7 @@ func (x *LiveEnded) String() string {
 func (*LiveEnded) ProtoMessage() {}
 
 func (x *LiveEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[23]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1275,7 @@ func (x *LiveEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveEnded.ProtoReflect.Descriptor instead.
 func (*LiveEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LiveEnded) GetSeq() uint64 {
@@ -1295,7 +1295,7 @@ type OwnLiveChanged struct {
 
 func (x *OwnLiveChanged) Reset() {
 	*x = OwnLiveChanged{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[24]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1307,7 +1307,7 @@ func (x *OwnLiveChanged) String() string {
 func (*OwnLiveChanged) ProtoMessage() {}
 
 func (x *OwnLiveChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[24]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1320,7 +1320,7 @@ func (x *OwnLiveChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnLiveChanged.ProtoReflect.Descriptor instead.
 func (*OwnLiveChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{24}
 }
 
 // A LiveShare is an active live location.
@@ -1338,7 +1338,7 @@ type LiveShare struct {
 
 func (x *LiveShare) Reset() {
 	*x = LiveShare{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[25]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1350,7 @@ func (x *LiveShare) String() string {
 func (*LiveShare) ProtoMessage() {}
 
 func (x *LiveShare) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[25]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1363,7 @@ func (x *LiveShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveShare.ProtoReflect.Descriptor instead.
 func (*LiveShare) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LiveShare) GetPoint() *LivePoint {
@@ -1420,7 +1420,7 @@ type OwnLiveShare struct {
 
 func (x *OwnLiveShare) Reset() {
 	*x = OwnLiveShare{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[26]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1432,7 +1432,7 @@ func (x *OwnLiveShare) String() string {
 func (*OwnLiveShare) ProtoMessage() {}
 
 func (x *OwnLiveShare) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[26]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1445,7 +1445,7 @@ func (x *OwnLiveShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnLiveShare.ProtoReflect.Descriptor instead.
 func (*OwnLiveShare) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OwnLiveShare) GetSeq() uint64 {
@@ -1481,7 +1481,7 @@ type OwnLiveResponse_Item struct {
 
 func (x *OwnLiveResponse_Item) Reset() {
 	*x = OwnLiveResponse_Item{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[27]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1493,7 @@ func (x *OwnLiveResponse_Item) String() string {
 func (*OwnLiveResponse_Item) ProtoMessage() {}
 
 func (x *OwnLiveResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[27]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1506,7 @@ func (x *OwnLiveResponse_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnLiveResponse_Item.ProtoReflect.Descriptor instead.
 func (*OwnLiveResponse_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{11, 0}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{11, 0}
 }
 
 func (x *OwnLiveResponse_Item) GetConversationId() uint64 {
@@ -1549,7 +1549,7 @@ type LiveShare_Approach struct {
 
 func (x *LiveShare_Approach) Reset() {
 	*x = LiveShare_Approach{}
-	mi := &file_actors_feature_live_live_proto_msgTypes[28]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1561,7 +1561,7 @@ func (x *LiveShare_Approach) String() string {
 func (*LiveShare_Approach) ProtoMessage() {}
 
 func (x *LiveShare_Approach) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_live_live_proto_msgTypes[28]
+	mi := &file_actors_feature_location_live_live_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1574,7 +1574,7 @@ func (x *LiveShare_Approach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveShare_Approach.ProtoReflect.Descriptor instead.
 func (*LiveShare_Approach) Descriptor() ([]byte, []int) {
-	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{25, 0}
+	return file_actors_feature_location_live_live_proto_rawDescGZIP(), []int{25, 0}
 }
 
 func (x *LiveShare_Approach) GetSeq() uint64 {
@@ -1598,11 +1598,11 @@ func (x *LiveShare_Approach) GetMetres() uint32 {
 	return 0
 }
 
-var File_actors_feature_live_live_proto protoreflect.FileDescriptor
+var File_actors_feature_location_live_live_proto protoreflect.FileDescriptor
 
-const file_actors_feature_live_live_proto_rawDesc = "" +
+const file_actors_feature_location_live_live_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/live/live.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"~\n" +
+	"'actors/feature/location/live/live.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"~\n" +
 	"\tLivePoint\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x02 \x01(\x01R\tlongitude\x12\x1d\n" +
@@ -1715,19 +1715,19 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\aViewers\x12\x1b.kith.v1.LiveViewersRequest\x1a\x1c.kith.v1.LiveViewersResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_live_live_proto_rawDescOnce sync.Once
-	file_actors_feature_live_live_proto_rawDescData []byte
+	file_actors_feature_location_live_live_proto_rawDescOnce sync.Once
+	file_actors_feature_location_live_live_proto_rawDescData []byte
 )
 
-func file_actors_feature_live_live_proto_rawDescGZIP() []byte {
-	file_actors_feature_live_live_proto_rawDescOnce.Do(func() {
-		file_actors_feature_live_live_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_live_live_proto_rawDesc), len(file_actors_feature_live_live_proto_rawDesc)))
+func file_actors_feature_location_live_live_proto_rawDescGZIP() []byte {
+	file_actors_feature_location_live_live_proto_rawDescOnce.Do(func() {
+		file_actors_feature_location_live_live_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_location_live_live_proto_rawDesc), len(file_actors_feature_location_live_live_proto_rawDesc)))
 	})
-	return file_actors_feature_live_live_proto_rawDescData
+	return file_actors_feature_location_live_live_proto_rawDescData
 }
 
-var file_actors_feature_live_live_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
-var file_actors_feature_live_live_proto_goTypes = []any{
+var file_actors_feature_location_live_live_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_actors_feature_location_live_live_proto_goTypes = []any{
 	(*LivePoint)(nil),            // 0: kith.v1.LivePoint
 	(*StartLiveRequest)(nil),     // 1: kith.v1.StartLiveRequest
 	(*StartLiveResponse)(nil),    // 2: kith.v1.StartLiveResponse
@@ -1758,7 +1758,7 @@ var file_actors_feature_live_live_proto_goTypes = []any{
 	(*OwnLiveResponse_Item)(nil), // 27: kith.v1.OwnLiveResponse.Item
 	(*LiveShare_Approach)(nil),   // 28: kith.v1.LiveShare.Approach
 }
-var file_actors_feature_live_live_proto_depIdxs = []int32{
+var file_actors_feature_location_live_live_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.MoveLiveRequest.point:type_name -> kith.v1.LivePoint
 	9,  // 1: kith.v1.ListLiveResponse.live:type_name -> kith.v1.LiveItem
 	0,  // 2: kith.v1.LiveItem.point:type_name -> kith.v1.LivePoint
@@ -1795,9 +1795,9 @@ var file_actors_feature_live_live_proto_depIdxs = []int32{
 	0,  // [0:11] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_live_live_proto_init() }
-func file_actors_feature_live_live_proto_init() {
-	if File_actors_feature_live_live_proto != nil {
+func init() { file_actors_feature_location_live_live_proto_init() }
+func file_actors_feature_location_live_live_proto_init() {
+	if File_actors_feature_location_live_live_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1805,17 +1805,17 @@ func file_actors_feature_live_live_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_live_live_proto_rawDesc), len(file_actors_feature_live_live_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_location_live_live_proto_rawDesc), len(file_actors_feature_location_live_live_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_live_live_proto_goTypes,
-		DependencyIndexes: file_actors_feature_live_live_proto_depIdxs,
-		MessageInfos:      file_actors_feature_live_live_proto_msgTypes,
+		GoTypes:           file_actors_feature_location_live_live_proto_goTypes,
+		DependencyIndexes: file_actors_feature_location_live_live_proto_depIdxs,
+		MessageInfos:      file_actors_feature_location_live_live_proto_msgTypes,
 	}.Build()
-	File_actors_feature_live_live_proto = out.File
-	file_actors_feature_live_live_proto_goTypes = nil
-	file_actors_feature_live_live_proto_depIdxs = nil
+	File_actors_feature_location_live_live_proto = out.File
+	file_actors_feature_location_live_live_proto_goTypes = nil
+	file_actors_feature_location_live_live_proto_depIdxs = nil
 }

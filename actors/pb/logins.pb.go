@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/signin/logins.proto
+// source: actors/feature/identity/signin/logins.proto
 
 package pb
 
@@ -75,11 +75,11 @@ func (x Ticket_Use) String() string {
 }
 
 func (Ticket_Use) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_signin_logins_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_identity_signin_logins_proto_enumTypes[0].Descriptor()
 }
 
 func (Ticket_Use) Type() protoreflect.EnumType {
-	return &file_actors_feature_signin_logins_proto_enumTypes[0]
+	return &file_actors_feature_identity_signin_logins_proto_enumTypes[0]
 }
 
 func (x Ticket_Use) Number() protoreflect.EnumNumber {
@@ -88,7 +88,7 @@ func (x Ticket_Use) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ticket_Use.Descriptor instead.
 func (Ticket_Use) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{1, 0}
 }
 
 // VerifiedProof is a proof of a credential that the sign-in service has verified.
@@ -105,7 +105,7 @@ type VerifiedProof struct {
 
 func (x *VerifiedProof) Reset() {
 	*x = VerifiedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -117,7 +117,7 @@ func (x *VerifiedProof) String() string {
 func (*VerifiedProof) ProtoMessage() {}
 
 func (x *VerifiedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -130,7 +130,7 @@ func (x *VerifiedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifiedProof.ProtoReflect.Descriptor instead.
 func (*VerifiedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *VerifiedProof) GetCredential() *Credential {
@@ -186,7 +186,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -198,7 +198,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -211,7 +211,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *Ticket) GetUse() Ticket_Use {
@@ -282,7 +282,7 @@ type BeginAttemptRequest struct {
 
 func (x *BeginAttemptRequest) Reset() {
 	*x = BeginAttemptRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -294,7 +294,7 @@ func (x *BeginAttemptRequest) String() string {
 func (*BeginAttemptRequest) ProtoMessage() {}
 
 func (x *BeginAttemptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -307,7 +307,7 @@ func (x *BeginAttemptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAttemptRequest.ProtoReflect.Descriptor instead.
 func (*BeginAttemptRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *BeginAttemptRequest) GetName() string {
@@ -350,7 +350,7 @@ type BeginAttemptResponse struct {
 
 func (x *BeginAttemptResponse) Reset() {
 	*x = BeginAttemptResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -362,7 +362,7 @@ func (x *BeginAttemptResponse) String() string {
 func (*BeginAttemptResponse) ProtoMessage() {}
 
 func (x *BeginAttemptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -375,7 +375,7 @@ func (x *BeginAttemptResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAttemptResponse.ProtoReflect.Descriptor instead.
 func (*BeginAttemptResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *BeginAttemptResponse) GetRetryIn() uint32 {
@@ -403,7 +403,7 @@ type TryCodeRequest struct {
 
 func (x *TryCodeRequest) Reset() {
 	*x = TryCodeRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -415,7 +415,7 @@ func (x *TryCodeRequest) String() string {
 func (*TryCodeRequest) ProtoMessage() {}
 
 func (x *TryCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -428,7 +428,7 @@ func (x *TryCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TryCodeRequest.ProtoReflect.Descriptor instead.
 func (*TryCodeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *TryCodeRequest) GetName() string {
@@ -462,7 +462,7 @@ type TryCodeResponse struct {
 
 func (x *TryCodeResponse) Reset() {
 	*x = TryCodeResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +474,7 @@ func (x *TryCodeResponse) String() string {
 func (*TryCodeResponse) ProtoMessage() {}
 
 func (x *TryCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,7 +487,7 @@ func (x *TryCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TryCodeResponse.ProtoReflect.Descriptor instead.
 func (*TryCodeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TryCodeResponse) GetWrongTries() uint32 {
@@ -514,7 +514,7 @@ type WithdrawAttemptRequest struct {
 
 func (x *WithdrawAttemptRequest) Reset() {
 	*x = WithdrawAttemptRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -526,7 +526,7 @@ func (x *WithdrawAttemptRequest) String() string {
 func (*WithdrawAttemptRequest) ProtoMessage() {}
 
 func (x *WithdrawAttemptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -539,7 +539,7 @@ func (x *WithdrawAttemptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawAttemptRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawAttemptRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WithdrawAttemptRequest) GetName() string {
@@ -565,7 +565,7 @@ type WithdrawAttemptResponse struct {
 
 func (x *WithdrawAttemptResponse) Reset() {
 	*x = WithdrawAttemptResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +577,7 @@ func (x *WithdrawAttemptResponse) String() string {
 func (*WithdrawAttemptResponse) ProtoMessage() {}
 
 func (x *WithdrawAttemptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +590,7 @@ func (x *WithdrawAttemptResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawAttemptResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawAttemptResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WithdrawAttemptResponse) GetOthers() uint32 {
@@ -609,7 +609,7 @@ type IdentifyLoginRequest struct {
 
 func (x *IdentifyLoginRequest) Reset() {
 	*x = IdentifyLoginRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -621,7 +621,7 @@ func (x *IdentifyLoginRequest) String() string {
 func (*IdentifyLoginRequest) ProtoMessage() {}
 
 func (x *IdentifyLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -634,7 +634,7 @@ func (x *IdentifyLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyLoginRequest.ProtoReflect.Descriptor instead.
 func (*IdentifyLoginRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *IdentifyLoginRequest) GetName() string {
@@ -653,7 +653,7 @@ type NameHolderRequest struct {
 
 func (x *NameHolderRequest) Reset() {
 	*x = NameHolderRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -665,7 +665,7 @@ func (x *NameHolderRequest) String() string {
 func (*NameHolderRequest) ProtoMessage() {}
 
 func (x *NameHolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,7 +678,7 @@ func (x *NameHolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameHolderRequest.ProtoReflect.Descriptor instead.
 func (*NameHolderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *NameHolderRequest) GetName() string {
@@ -702,7 +702,7 @@ type NameHolderResponse struct {
 
 func (x *NameHolderResponse) Reset() {
 	*x = NameHolderResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -714,7 +714,7 @@ func (x *NameHolderResponse) String() string {
 func (*NameHolderResponse) ProtoMessage() {}
 
 func (x *NameHolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +727,7 @@ func (x *NameHolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameHolderResponse.ProtoReflect.Descriptor instead.
 func (*NameHolderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NameHolderResponse) GetUserId() string {
@@ -770,7 +770,7 @@ type ClaimLoginNameRequest struct {
 
 func (x *ClaimLoginNameRequest) Reset() {
 	*x = ClaimLoginNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +782,7 @@ func (x *ClaimLoginNameRequest) String() string {
 func (*ClaimLoginNameRequest) ProtoMessage() {}
 
 func (x *ClaimLoginNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +795,7 @@ func (x *ClaimLoginNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimLoginNameRequest.ProtoReflect.Descriptor instead.
 func (*ClaimLoginNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ClaimLoginNameRequest) GetName() string {
@@ -835,7 +835,7 @@ type ClaimLoginNameResponse struct {
 
 func (x *ClaimLoginNameResponse) Reset() {
 	*x = ClaimLoginNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -847,7 +847,7 @@ func (x *ClaimLoginNameResponse) String() string {
 func (*ClaimLoginNameResponse) ProtoMessage() {}
 
 func (x *ClaimLoginNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -860,7 +860,7 @@ func (x *ClaimLoginNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimLoginNameResponse.ProtoReflect.Descriptor instead.
 func (*ClaimLoginNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ClaimLoginNameResponse) GetUserId() string {
@@ -880,7 +880,7 @@ type ReleaseNameRequest struct {
 
 func (x *ReleaseNameRequest) Reset() {
 	*x = ReleaseNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +892,7 @@ func (x *ReleaseNameRequest) String() string {
 func (*ReleaseNameRequest) ProtoMessage() {}
 
 func (x *ReleaseNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +905,7 @@ func (x *ReleaseNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseNameRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReleaseNameRequest) GetName() string {
@@ -930,7 +930,7 @@ type ReleaseNameResponse struct {
 
 func (x *ReleaseNameResponse) Reset() {
 	*x = ReleaseNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -942,7 +942,7 @@ func (x *ReleaseNameResponse) String() string {
 func (*ReleaseNameResponse) ProtoMessage() {}
 
 func (x *ReleaseNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,7 +955,7 @@ func (x *ReleaseNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseNameResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{14}
 }
 
 type SetFormerHolderRequest struct {
@@ -969,7 +969,7 @@ type SetFormerHolderRequest struct {
 
 func (x *SetFormerHolderRequest) Reset() {
 	*x = SetFormerHolderRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +981,7 @@ func (x *SetFormerHolderRequest) String() string {
 func (*SetFormerHolderRequest) ProtoMessage() {}
 
 func (x *SetFormerHolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +994,7 @@ func (x *SetFormerHolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFormerHolderRequest.ProtoReflect.Descriptor instead.
 func (*SetFormerHolderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetFormerHolderRequest) GetUserId() string {
@@ -1026,7 +1026,7 @@ type SetFormerHolderResponse struct {
 
 func (x *SetFormerHolderResponse) Reset() {
 	*x = SetFormerHolderResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1038,7 +1038,7 @@ func (x *SetFormerHolderResponse) String() string {
 func (*SetFormerHolderResponse) ProtoMessage() {}
 
 func (x *SetFormerHolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1051,7 +1051,7 @@ func (x *SetFormerHolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFormerHolderResponse.ProtoReflect.Descriptor instead.
 func (*SetFormerHolderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{16}
 }
 
 type BarNameRequest struct {
@@ -1063,7 +1063,7 @@ type BarNameRequest struct {
 
 func (x *BarNameRequest) Reset() {
 	*x = BarNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1075,7 +1075,7 @@ func (x *BarNameRequest) String() string {
 func (*BarNameRequest) ProtoMessage() {}
 
 func (x *BarNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1088,7 +1088,7 @@ func (x *BarNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarNameRequest.ProtoReflect.Descriptor instead.
 func (*BarNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BarNameRequest) GetUntil() int64 {
@@ -1106,7 +1106,7 @@ type BarNameResponse struct {
 
 func (x *BarNameResponse) Reset() {
 	*x = BarNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1118,7 @@ func (x *BarNameResponse) String() string {
 func (*BarNameResponse) ProtoMessage() {}
 
 func (x *BarNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1131,7 @@ func (x *BarNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarNameResponse.ProtoReflect.Descriptor instead.
 func (*BarNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{18}
 }
 
 type GetLoginStateRequest struct {
@@ -1142,7 +1142,7 @@ type GetLoginStateRequest struct {
 
 func (x *GetLoginStateRequest) Reset() {
 	*x = GetLoginStateRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1154,7 @@ func (x *GetLoginStateRequest) String() string {
 func (*GetLoginStateRequest) ProtoMessage() {}
 
 func (x *GetLoginStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1167,7 @@ func (x *GetLoginStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginStateRequest.ProtoReflect.Descriptor instead.
 func (*GetLoginStateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{19}
 }
 
 type GetLoginStateResponse struct {
@@ -1187,7 +1187,7 @@ type GetLoginStateResponse struct {
 
 func (x *GetLoginStateResponse) Reset() {
 	*x = GetLoginStateResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1199,7 @@ func (x *GetLoginStateResponse) String() string {
 func (*GetLoginStateResponse) ProtoMessage() {}
 
 func (x *GetLoginStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1212,7 @@ func (x *GetLoginStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginStateResponse.ProtoReflect.Descriptor instead.
 func (*GetLoginStateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetLoginStateResponse) GetCredentials() []*Credential {
@@ -1287,7 +1287,7 @@ type CreateAccountRequest struct {
 
 func (x *CreateAccountRequest) Reset() {
 	*x = CreateAccountRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1299,7 +1299,7 @@ func (x *CreateAccountRequest) String() string {
 func (*CreateAccountRequest) ProtoMessage() {}
 
 func (x *CreateAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1312,7 +1312,7 @@ func (x *CreateAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccountRequest.ProtoReflect.Descriptor instead.
 func (*CreateAccountRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CreateAccountRequest) GetFirst() *Credential {
@@ -1330,7 +1330,7 @@ type CreateAccountResponse struct {
 
 func (x *CreateAccountResponse) Reset() {
 	*x = CreateAccountResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1342,7 @@ func (x *CreateAccountResponse) String() string {
 func (*CreateAccountResponse) ProtoMessage() {}
 
 func (x *CreateAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1355,7 @@ func (x *CreateAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccountResponse.ProtoReflect.Descriptor instead.
 func (*CreateAccountResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{22}
 }
 
 type SignInDeviceRequest struct {
@@ -1380,7 +1380,7 @@ type SignInDeviceRequest struct {
 
 func (x *SignInDeviceRequest) Reset() {
 	*x = SignInDeviceRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1392,7 +1392,7 @@ func (x *SignInDeviceRequest) String() string {
 func (*SignInDeviceRequest) ProtoMessage() {}
 
 func (x *SignInDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1405,7 +1405,7 @@ func (x *SignInDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInDeviceRequest.ProtoReflect.Descriptor instead.
 func (*SignInDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SignInDeviceRequest) GetFirst() *VerifiedProof {
@@ -1518,7 +1518,7 @@ type Region struct {
 
 func (x *Region) Reset() {
 	*x = Region{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1530,7 @@ func (x *Region) String() string {
 func (*Region) ProtoMessage() {}
 
 func (x *Region) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1543,7 @@ func (x *Region) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Region.ProtoReflect.Descriptor instead.
 func (*Region) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Region) GetLatitude() int64 {
@@ -1579,7 +1579,7 @@ type SignInDeviceResponse struct {
 
 func (x *SignInDeviceResponse) Reset() {
 	*x = SignInDeviceResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1591,7 +1591,7 @@ func (x *SignInDeviceResponse) String() string {
 func (*SignInDeviceResponse) ProtoMessage() {}
 
 func (x *SignInDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1604,7 +1604,7 @@ func (x *SignInDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInDeviceResponse.ProtoReflect.Descriptor instead.
 func (*SignInDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SignInDeviceResponse) GetIssuedAt() int64 {
@@ -1647,7 +1647,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +1659,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +1672,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RotateRequest) GetLogin() uint64 {
@@ -1712,7 +1712,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1724,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1737,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RotateResponse) GetIssuedAt() int64 {
@@ -1757,7 +1757,7 @@ type ConfirmLoginRequest struct {
 
 func (x *ConfirmLoginRequest) Reset() {
 	*x = ConfirmLoginRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +1769,7 @@ func (x *ConfirmLoginRequest) String() string {
 func (*ConfirmLoginRequest) ProtoMessage() {}
 
 func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1782,7 @@ func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ConfirmLoginRequest) GetProved() *VerifiedProof {
@@ -1807,7 +1807,7 @@ type ConfirmLoginResponse struct {
 
 func (x *ConfirmLoginResponse) Reset() {
 	*x = ConfirmLoginResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1819,7 +1819,7 @@ func (x *ConfirmLoginResponse) String() string {
 func (*ConfirmLoginResponse) ProtoMessage() {}
 
 func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1832,7 +1832,7 @@ func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{29}
 }
 
 type StoreCredentialRequest struct {
@@ -1847,7 +1847,7 @@ type StoreCredentialRequest struct {
 
 func (x *StoreCredentialRequest) Reset() {
 	*x = StoreCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1859,7 +1859,7 @@ func (x *StoreCredentialRequest) String() string {
 func (*StoreCredentialRequest) ProtoMessage() {}
 
 func (x *StoreCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1872,7 +1872,7 @@ func (x *StoreCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCredentialRequest.ProtoReflect.Descriptor instead.
 func (*StoreCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StoreCredentialRequest) GetProved() *VerifiedProof {
@@ -1911,7 +1911,7 @@ type StoreCredentialResponse struct {
 
 func (x *StoreCredentialResponse) Reset() {
 	*x = StoreCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1923,7 +1923,7 @@ func (x *StoreCredentialResponse) String() string {
 func (*StoreCredentialResponse) ProtoMessage() {}
 
 func (x *StoreCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1936,7 +1936,7 @@ func (x *StoreCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCredentialResponse.ProtoReflect.Descriptor instead.
 func (*StoreCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{31}
 }
 
 type LoginNameLostRequest struct {
@@ -1948,7 +1948,7 @@ type LoginNameLostRequest struct {
 
 func (x *LoginNameLostRequest) Reset() {
 	*x = LoginNameLostRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1960,7 +1960,7 @@ func (x *LoginNameLostRequest) String() string {
 func (*LoginNameLostRequest) ProtoMessage() {}
 
 func (x *LoginNameLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1973,7 +1973,7 @@ func (x *LoginNameLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginNameLostRequest.ProtoReflect.Descriptor instead.
 func (*LoginNameLostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LoginNameLostRequest) GetName() string {
@@ -1991,7 +1991,7 @@ type LoginNameLostResponse struct {
 
 func (x *LoginNameLostResponse) Reset() {
 	*x = LoginNameLostResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2003,7 +2003,7 @@ func (x *LoginNameLostResponse) String() string {
 func (*LoginNameLostResponse) ProtoMessage() {}
 
 func (x *LoginNameLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2016,7 +2016,7 @@ func (x *LoginNameLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginNameLostResponse.ProtoReflect.Descriptor instead.
 func (*LoginNameLostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{33}
 }
 
 type MayRenameRequest struct {
@@ -2028,7 +2028,7 @@ type MayRenameRequest struct {
 
 func (x *MayRenameRequest) Reset() {
 	*x = MayRenameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2040,7 +2040,7 @@ func (x *MayRenameRequest) String() string {
 func (*MayRenameRequest) ProtoMessage() {}
 
 func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2053,7 +2053,7 @@ func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameRequest.ProtoReflect.Descriptor instead.
 func (*MayRenameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *MayRenameRequest) GetDrops() string {
@@ -2071,7 +2071,7 @@ type MayRenameResponse struct {
 
 func (x *MayRenameResponse) Reset() {
 	*x = MayRenameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2083,7 +2083,7 @@ func (x *MayRenameResponse) String() string {
 func (*MayRenameResponse) ProtoMessage() {}
 
 func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2096,7 +2096,7 @@ func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameResponse.ProtoReflect.Descriptor instead.
 func (*MayRenameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{35}
 }
 
 type RemindOfDeviceRequest struct {
@@ -2107,7 +2107,7 @@ type RemindOfDeviceRequest struct {
 
 func (x *RemindOfDeviceRequest) Reset() {
 	*x = RemindOfDeviceRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2119,7 +2119,7 @@ func (x *RemindOfDeviceRequest) String() string {
 func (*RemindOfDeviceRequest) ProtoMessage() {}
 
 func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2132,7 @@ func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{36}
 }
 
 type RemindOfDeviceResponse struct {
@@ -2143,7 +2143,7 @@ type RemindOfDeviceResponse struct {
 
 func (x *RemindOfDeviceResponse) Reset() {
 	*x = RemindOfDeviceResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2155,7 @@ func (x *RemindOfDeviceResponse) String() string {
 func (*RemindOfDeviceResponse) ProtoMessage() {}
 
 func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2168,7 @@ func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{37}
 }
 
 type AskResetRequest struct {
@@ -2180,7 +2180,7 @@ type AskResetRequest struct {
 
 func (x *AskResetRequest) Reset() {
 	*x = AskResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2192,7 +2192,7 @@ func (x *AskResetRequest) String() string {
 func (*AskResetRequest) ProtoMessage() {}
 
 func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2205,7 +2205,7 @@ func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetRequest.ProtoReflect.Descriptor instead.
 func (*AskResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AskResetRequest) GetFirst() *VerifiedProof {
@@ -2225,7 +2225,7 @@ type AskResetResponse struct {
 
 func (x *AskResetResponse) Reset() {
 	*x = AskResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2237,7 @@ func (x *AskResetResponse) String() string {
 func (*AskResetResponse) ProtoMessage() {}
 
 func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2250,7 @@ func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetResponse.ProtoReflect.Descriptor instead.
 func (*AskResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AskResetResponse) GetResetAt() int64 {
@@ -2275,7 +2275,7 @@ type EndResetRequest struct {
 
 func (x *EndResetRequest) Reset() {
 	*x = EndResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2287,7 +2287,7 @@ func (x *EndResetRequest) String() string {
 func (*EndResetRequest) ProtoMessage() {}
 
 func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2300,7 +2300,7 @@ func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetRequest.ProtoReflect.Descriptor instead.
 func (*EndResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{40}
 }
 
 type EndResetResponse struct {
@@ -2311,7 +2311,7 @@ type EndResetResponse struct {
 
 func (x *EndResetResponse) Reset() {
 	*x = EndResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2323,7 +2323,7 @@ func (x *EndResetResponse) String() string {
 func (*EndResetResponse) ProtoMessage() {}
 
 func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2336,7 +2336,7 @@ func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetResponse.ProtoReflect.Descriptor instead.
 func (*EndResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{41}
 }
 
 type TakeNewNumberRequest struct {
@@ -2347,7 +2347,7 @@ type TakeNewNumberRequest struct {
 
 func (x *TakeNewNumberRequest) Reset() {
 	*x = TakeNewNumberRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2359,7 +2359,7 @@ func (x *TakeNewNumberRequest) String() string {
 func (*TakeNewNumberRequest) ProtoMessage() {}
 
 func (x *TakeNewNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2372,7 +2372,7 @@ func (x *TakeNewNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeNewNumberRequest.ProtoReflect.Descriptor instead.
 func (*TakeNewNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{42}
 }
 
 type TakeNewNumberResponse struct {
@@ -2383,7 +2383,7 @@ type TakeNewNumberResponse struct {
 
 func (x *TakeNewNumberResponse) Reset() {
 	*x = TakeNewNumberResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2395,7 @@ func (x *TakeNewNumberResponse) String() string {
 func (*TakeNewNumberResponse) ProtoMessage() {}
 
 func (x *TakeNewNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2408,7 @@ func (x *TakeNewNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeNewNumberResponse.ProtoReflect.Descriptor instead.
 func (*TakeNewNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{43}
 }
 
 type UsesNumberRequest struct {
@@ -2421,7 +2421,7 @@ type UsesNumberRequest struct {
 
 func (x *UsesNumberRequest) Reset() {
 	*x = UsesNumberRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2433,7 @@ func (x *UsesNumberRequest) String() string {
 func (*UsesNumberRequest) ProtoMessage() {}
 
 func (x *UsesNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2446,7 @@ func (x *UsesNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsesNumberRequest.ProtoReflect.Descriptor instead.
 func (*UsesNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *UsesNumberRequest) GetUserId() string {
@@ -2472,7 +2472,7 @@ type UsesNumberResponse struct {
 
 func (x *UsesNumberResponse) Reset() {
 	*x = UsesNumberResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2484,7 +2484,7 @@ func (x *UsesNumberResponse) String() string {
 func (*UsesNumberResponse) ProtoMessage() {}
 
 func (x *UsesNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2497,7 +2497,7 @@ func (x *UsesNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsesNumberResponse.ProtoReflect.Descriptor instead.
 func (*UsesNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *UsesNumberResponse) GetYes() bool {
@@ -2515,7 +2515,7 @@ type FinishReclaimRequest struct {
 
 func (x *FinishReclaimRequest) Reset() {
 	*x = FinishReclaimRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2527,7 +2527,7 @@ func (x *FinishReclaimRequest) String() string {
 func (*FinishReclaimRequest) ProtoMessage() {}
 
 func (x *FinishReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2540,7 +2540,7 @@ func (x *FinishReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishReclaimRequest.ProtoReflect.Descriptor instead.
 func (*FinishReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{46}
 }
 
 type FinishReclaimResponse struct {
@@ -2551,7 +2551,7 @@ type FinishReclaimResponse struct {
 
 func (x *FinishReclaimResponse) Reset() {
 	*x = FinishReclaimResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2563,7 @@ func (x *FinishReclaimResponse) String() string {
 func (*FinishReclaimResponse) ProtoMessage() {}
 
 func (x *FinishReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2576,7 @@ func (x *FinishReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishReclaimResponse.ProtoReflect.Descriptor instead.
 func (*FinishReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{47}
 }
 
 type HasLoginNameRequest struct {
@@ -2588,7 +2588,7 @@ type HasLoginNameRequest struct {
 
 func (x *HasLoginNameRequest) Reset() {
 	*x = HasLoginNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2600,7 +2600,7 @@ func (x *HasLoginNameRequest) String() string {
 func (*HasLoginNameRequest) ProtoMessage() {}
 
 func (x *HasLoginNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2613,7 +2613,7 @@ func (x *HasLoginNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasLoginNameRequest.ProtoReflect.Descriptor instead.
 func (*HasLoginNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *HasLoginNameRequest) GetUserId() string {
@@ -2632,7 +2632,7 @@ type HasLoginNameResponse struct {
 
 func (x *HasLoginNameResponse) Reset() {
 	*x = HasLoginNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2644,7 @@ func (x *HasLoginNameResponse) String() string {
 func (*HasLoginNameResponse) ProtoMessage() {}
 
 func (x *HasLoginNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2657,7 @@ func (x *HasLoginNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasLoginNameResponse.ProtoReflect.Descriptor instead.
 func (*HasLoginNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *HasLoginNameResponse) GetYes() bool {
@@ -2676,7 +2676,7 @@ type MoveLoginNameRequest struct {
 
 func (x *MoveLoginNameRequest) Reset() {
 	*x = MoveLoginNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2688,7 +2688,7 @@ func (x *MoveLoginNameRequest) String() string {
 func (*MoveLoginNameRequest) ProtoMessage() {}
 
 func (x *MoveLoginNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2701,7 +2701,7 @@ func (x *MoveLoginNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveLoginNameRequest.ProtoReflect.Descriptor instead.
 func (*MoveLoginNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MoveLoginNameRequest) GetTo() string {
@@ -2719,7 +2719,7 @@ type MoveLoginNameResponse struct {
 
 func (x *MoveLoginNameResponse) Reset() {
 	*x = MoveLoginNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2731,7 +2731,7 @@ func (x *MoveLoginNameResponse) String() string {
 func (*MoveLoginNameResponse) ProtoMessage() {}
 
 func (x *MoveLoginNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2744,7 +2744,7 @@ func (x *MoveLoginNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveLoginNameResponse.ProtoReflect.Descriptor instead.
 func (*MoveLoginNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{51}
 }
 
 type RestoreAccessRequest struct {
@@ -2757,7 +2757,7 @@ type RestoreAccessRequest struct {
 
 func (x *RestoreAccessRequest) Reset() {
 	*x = RestoreAccessRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2769,7 +2769,7 @@ func (x *RestoreAccessRequest) String() string {
 func (*RestoreAccessRequest) ProtoMessage() {}
 
 func (x *RestoreAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2782,7 +2782,7 @@ func (x *RestoreAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreAccessRequest.ProtoReflect.Descriptor instead.
 func (*RestoreAccessRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RestoreAccessRequest) GetCredential() *Credential {
@@ -2807,7 +2807,7 @@ type RestoreAccessResponse struct {
 
 func (x *RestoreAccessResponse) Reset() {
 	*x = RestoreAccessResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2819,7 +2819,7 @@ func (x *RestoreAccessResponse) String() string {
 func (*RestoreAccessResponse) ProtoMessage() {}
 
 func (x *RestoreAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2832,7 +2832,7 @@ func (x *RestoreAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreAccessResponse.ProtoReflect.Descriptor instead.
 func (*RestoreAccessResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{53}
 }
 
 type RejectReclaimRequest struct {
@@ -2844,7 +2844,7 @@ type RejectReclaimRequest struct {
 
 func (x *RejectReclaimRequest) Reset() {
 	*x = RejectReclaimRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +2856,7 @@ func (x *RejectReclaimRequest) String() string {
 func (*RejectReclaimRequest) ProtoMessage() {}
 
 func (x *RejectReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2869,7 @@ func (x *RejectReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectReclaimRequest.ProtoReflect.Descriptor instead.
 func (*RejectReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RejectReclaimRequest) GetProved() *VerifiedProof {
@@ -2887,7 +2887,7 @@ type RejectReclaimResponse struct {
 
 func (x *RejectReclaimResponse) Reset() {
 	*x = RejectReclaimResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2899,7 +2899,7 @@ func (x *RejectReclaimResponse) String() string {
 func (*RejectReclaimResponse) ProtoMessage() {}
 
 func (x *RejectReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2912,7 +2912,7 @@ func (x *RejectReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectReclaimResponse.ProtoReflect.Descriptor instead.
 func (*RejectReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{55}
 }
 
 // Attempts records the recent sign-in attempts for a login name, whether or not it has an account.
@@ -2926,7 +2926,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2938,7 +2938,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2951,7 +2951,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -2979,7 +2979,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +2991,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3004,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -3034,7 +3034,7 @@ type FormerHolder struct {
 
 func (x *FormerHolder) Reset() {
 	*x = FormerHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3046,7 +3046,7 @@ func (x *FormerHolder) String() string {
 func (*FormerHolder) ProtoMessage() {}
 
 func (x *FormerHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3059,7 +3059,7 @@ func (x *FormerHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerHolder.ProtoReflect.Descriptor instead.
 func (*FormerHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *FormerHolder) GetUserId() string {
@@ -3095,7 +3095,7 @@ type BarredName struct {
 
 func (x *BarredName) Reset() {
 	*x = BarredName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[59]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3107,7 +3107,7 @@ func (x *BarredName) String() string {
 func (*BarredName) ProtoMessage() {}
 
 func (x *BarredName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[59]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3120,7 +3120,7 @@ func (x *BarredName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarredName.ProtoReflect.Descriptor instead.
 func (*BarredName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *BarredName) GetAt() int64 {
@@ -3158,7 +3158,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[60]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3170,7 +3170,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[60]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3183,7 +3183,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -3283,7 +3283,7 @@ type Reclaim struct {
 
 func (x *Reclaim) Reset() {
 	*x = Reclaim{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[61]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3295,7 +3295,7 @@ func (x *Reclaim) String() string {
 func (*Reclaim) ProtoMessage() {}
 
 func (x *Reclaim) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[61]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3308,7 +3308,7 @@ func (x *Reclaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reclaim.ProtoReflect.Descriptor instead.
 func (*Reclaim) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Reclaim) GetCredential() *Credential {
@@ -3350,7 +3350,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[62]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3362,7 +3362,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[62]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3375,7 +3375,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -3405,7 +3405,7 @@ type FormerName struct {
 
 func (x *FormerName) Reset() {
 	*x = FormerName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[63]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3417,7 +3417,7 @@ func (x *FormerName) String() string {
 func (*FormerName) ProtoMessage() {}
 
 func (x *FormerName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[63]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3430,7 +3430,7 @@ func (x *FormerName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerName.ProtoReflect.Descriptor instead.
 func (*FormerName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FormerName) GetCredential() *Credential {
@@ -3471,7 +3471,7 @@ type NewNumber struct {
 
 func (x *NewNumber) Reset() {
 	*x = NewNumber{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[64]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3483,7 +3483,7 @@ func (x *NewNumber) String() string {
 func (*NewNumber) ProtoMessage() {}
 
 func (x *NewNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[64]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3496,7 +3496,7 @@ func (x *NewNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewNumber.ProtoReflect.Descriptor instead.
 func (*NewNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *NewNumber) GetCredential() *Credential {
@@ -3521,7 +3521,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[65]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3533,7 +3533,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[65]
+	mi := &file_actors_feature_identity_signin_logins_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3546,7 +3546,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{56, 0}
+	return file_actors_feature_identity_signin_logins_proto_rawDescGZIP(), []int{56, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -3598,11 +3598,11 @@ func (x *Attempts_Attempt) GetLongCode() bool {
 	return false
 }
 
-var File_actors_feature_signin_logins_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_signin_logins_proto protoreflect.FileDescriptor
 
-const file_actors_feature_signin_logins_proto_rawDesc = "" +
+const file_actors_feature_identity_signin_logins_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/signin/logins.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\xc0\x01\n" +
+	"+actors/feature/identity/signin/logins.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a+actors/feature/identity/signin/signin.proto\"\xc0\x01\n" +
 	"\rVerifiedProof\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
@@ -3881,20 +3881,20 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\rRejectReclaim\x12\x1d.kith.v1.RejectReclaimRequest\x1a\x1e.kith.v1.RejectReclaimResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_signin_logins_proto_rawDescOnce sync.Once
-	file_actors_feature_signin_logins_proto_rawDescData []byte
+	file_actors_feature_identity_signin_logins_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_signin_logins_proto_rawDescData []byte
 )
 
-func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
-	file_actors_feature_signin_logins_proto_rawDescOnce.Do(func() {
-		file_actors_feature_signin_logins_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)))
+func file_actors_feature_identity_signin_logins_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_signin_logins_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_signin_logins_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_signin_logins_proto_rawDesc), len(file_actors_feature_identity_signin_logins_proto_rawDesc)))
 	})
-	return file_actors_feature_signin_logins_proto_rawDescData
+	return file_actors_feature_identity_signin_logins_proto_rawDescData
 }
 
-var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
-var file_actors_feature_signin_logins_proto_goTypes = []any{
+var file_actors_feature_identity_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_identity_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_actors_feature_identity_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*VerifiedProof)(nil),           // 1: kith.v1.VerifiedProof
 	(*Ticket)(nil),                  // 2: kith.v1.Ticket
@@ -3967,7 +3967,7 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*SecondFactor)(nil),            // 69: kith.v1.SecondFactor
 	(*SecurityEntry)(nil),           // 70: kith.v1.SecurityEntry
 }
-var file_actors_feature_signin_logins_proto_depIdxs = []int32{
+var file_actors_feature_identity_signin_logins_proto_depIdxs = []int32{
 	67, // 0: kith.v1.VerifiedProof.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.VerifiedProof
@@ -4052,30 +4052,30 @@ var file_actors_feature_signin_logins_proto_depIdxs = []int32{
 	0,  // [0:23] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_signin_logins_proto_init() }
-func file_actors_feature_signin_logins_proto_init() {
-	if File_actors_feature_signin_logins_proto != nil {
+func init() { file_actors_feature_identity_signin_logins_proto_init() }
+func file_actors_feature_identity_signin_logins_proto_init() {
+	if File_actors_feature_identity_signin_logins_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
 	file_actors_user_security_proto_init()
-	file_actors_feature_signin_signin_proto_init()
+	file_actors_feature_identity_signin_signin_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_signin_logins_proto_rawDesc), len(file_actors_feature_identity_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_signin_logins_proto_goTypes,
-		DependencyIndexes: file_actors_feature_signin_logins_proto_depIdxs,
-		EnumInfos:         file_actors_feature_signin_logins_proto_enumTypes,
-		MessageInfos:      file_actors_feature_signin_logins_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_signin_logins_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_signin_logins_proto_depIdxs,
+		EnumInfos:         file_actors_feature_identity_signin_logins_proto_enumTypes,
+		MessageInfos:      file_actors_feature_identity_signin_logins_proto_msgTypes,
 	}.Build()
-	File_actors_feature_signin_logins_proto = out.File
-	file_actors_feature_signin_logins_proto_goTypes = nil
-	file_actors_feature_signin_logins_proto_depIdxs = nil
+	File_actors_feature_identity_signin_logins_proto = out.File
+	file_actors_feature_identity_signin_logins_proto_goTypes = nil
+	file_actors_feature_identity_signin_logins_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/marks/marks.proto
+// source: actors/feature/users/marks/marks.proto
 
 package pb
 
@@ -60,11 +60,11 @@ func (x Mark) String() string {
 }
 
 func (Mark) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_marks_marks_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_users_marks_marks_proto_enumTypes[0].Descriptor()
 }
 
 func (Mark) Type() protoreflect.EnumType {
-	return &file_actors_feature_marks_marks_proto_enumTypes[0]
+	return &file_actors_feature_users_marks_marks_proto_enumTypes[0]
 }
 
 func (x Mark) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x Mark) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Mark.Descriptor instead.
 func (Mark) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_marks_marks_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_users_marks_marks_proto_rawDescGZIP(), []int{0}
 }
 
 type SetMarkRequest struct {
@@ -88,7 +88,7 @@ type SetMarkRequest struct {
 
 func (x *SetMarkRequest) Reset() {
 	*x = SetMarkRequest{}
-	mi := &file_actors_feature_marks_marks_proto_msgTypes[0]
+	mi := &file_actors_feature_users_marks_marks_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -100,7 +100,7 @@ func (x *SetMarkRequest) String() string {
 func (*SetMarkRequest) ProtoMessage() {}
 
 func (x *SetMarkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_marks_marks_proto_msgTypes[0]
+	mi := &file_actors_feature_users_marks_marks_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -113,7 +113,7 @@ func (x *SetMarkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMarkRequest.ProtoReflect.Descriptor instead.
 func (*SetMarkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_marks_marks_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_users_marks_marks_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SetMarkRequest) GetUserId() string {
@@ -146,7 +146,7 @@ type SetMarkResponse struct {
 
 func (x *SetMarkResponse) Reset() {
 	*x = SetMarkResponse{}
-	mi := &file_actors_feature_marks_marks_proto_msgTypes[1]
+	mi := &file_actors_feature_users_marks_marks_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -158,7 +158,7 @@ func (x *SetMarkResponse) String() string {
 func (*SetMarkResponse) ProtoMessage() {}
 
 func (x *SetMarkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_marks_marks_proto_msgTypes[1]
+	mi := &file_actors_feature_users_marks_marks_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -171,7 +171,7 @@ func (x *SetMarkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMarkResponse.ProtoReflect.Descriptor instead.
 func (*SetMarkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_marks_marks_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_users_marks_marks_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *SetMarkResponse) GetBefore() Mark {
@@ -190,7 +190,7 @@ type MarkChanged struct {
 
 func (x *MarkChanged) Reset() {
 	*x = MarkChanged{}
-	mi := &file_actors_feature_marks_marks_proto_msgTypes[2]
+	mi := &file_actors_feature_users_marks_marks_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -202,7 +202,7 @@ func (x *MarkChanged) String() string {
 func (*MarkChanged) ProtoMessage() {}
 
 func (x *MarkChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_marks_marks_proto_msgTypes[2]
+	mi := &file_actors_feature_users_marks_marks_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -215,7 +215,7 @@ func (x *MarkChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkChanged.ProtoReflect.Descriptor instead.
 func (*MarkChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_marks_marks_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_users_marks_marks_proto_rawDescGZIP(), []int{2}
 }
 
 // A PersonMark stores the user's mark. The row is kept after the mark is removed, to record the reason.
@@ -230,7 +230,7 @@ type PersonMark struct {
 
 func (x *PersonMark) Reset() {
 	*x = PersonMark{}
-	mi := &file_actors_feature_marks_marks_proto_msgTypes[3]
+	mi := &file_actors_feature_users_marks_marks_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -242,7 +242,7 @@ func (x *PersonMark) String() string {
 func (*PersonMark) ProtoMessage() {}
 
 func (x *PersonMark) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_marks_marks_proto_msgTypes[3]
+	mi := &file_actors_feature_users_marks_marks_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -255,7 +255,7 @@ func (x *PersonMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonMark.ProtoReflect.Descriptor instead.
 func (*PersonMark) Descriptor() ([]byte, []int) {
-	return file_actors_feature_marks_marks_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_users_marks_marks_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PersonMark) GetMark() Mark {
@@ -279,11 +279,11 @@ func (x *PersonMark) GetAt() int64 {
 	return 0
 }
 
-var File_actors_feature_marks_marks_proto protoreflect.FileDescriptor
+var File_actors_feature_users_marks_marks_proto protoreflect.FileDescriptor
 
-const file_actors_feature_marks_marks_proto_rawDesc = "" +
+const file_actors_feature_users_marks_marks_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/marks/marks.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"j\n" +
+	"&actors/feature/users/marks/marks.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"j\n" +
 	"\x0eSetMarkRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\x04mark\x18\x02 \x01(\x0e2\r.kith.v1.MarkR\x04mark\x12\x1c\n" +
@@ -306,27 +306,27 @@ const file_actors_feature_marks_marks_proto_rawDesc = "" +
 	"\x03Set\x12\x17.kith.v1.SetMarkRequest\x1a\x18.kith.v1.SetMarkResponse\"#\x8a\xb5\x18\x1f\b\x01\x12\auser_id(\x010\x01@\x01p\x05\xd2\x01\tuser.markB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_marks_marks_proto_rawDescOnce sync.Once
-	file_actors_feature_marks_marks_proto_rawDescData []byte
+	file_actors_feature_users_marks_marks_proto_rawDescOnce sync.Once
+	file_actors_feature_users_marks_marks_proto_rawDescData []byte
 )
 
-func file_actors_feature_marks_marks_proto_rawDescGZIP() []byte {
-	file_actors_feature_marks_marks_proto_rawDescOnce.Do(func() {
-		file_actors_feature_marks_marks_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_marks_marks_proto_rawDesc), len(file_actors_feature_marks_marks_proto_rawDesc)))
+func file_actors_feature_users_marks_marks_proto_rawDescGZIP() []byte {
+	file_actors_feature_users_marks_marks_proto_rawDescOnce.Do(func() {
+		file_actors_feature_users_marks_marks_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_users_marks_marks_proto_rawDesc), len(file_actors_feature_users_marks_marks_proto_rawDesc)))
 	})
-	return file_actors_feature_marks_marks_proto_rawDescData
+	return file_actors_feature_users_marks_marks_proto_rawDescData
 }
 
-var file_actors_feature_marks_marks_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_marks_marks_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
-var file_actors_feature_marks_marks_proto_goTypes = []any{
+var file_actors_feature_users_marks_marks_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_users_marks_marks_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_actors_feature_users_marks_marks_proto_goTypes = []any{
 	(Mark)(0),               // 0: kith.v1.Mark
 	(*SetMarkRequest)(nil),  // 1: kith.v1.SetMarkRequest
 	(*SetMarkResponse)(nil), // 2: kith.v1.SetMarkResponse
 	(*MarkChanged)(nil),     // 3: kith.v1.MarkChanged
 	(*PersonMark)(nil),      // 4: kith.v1.PersonMark
 }
-var file_actors_feature_marks_marks_proto_depIdxs = []int32{
+var file_actors_feature_users_marks_marks_proto_depIdxs = []int32{
 	0, // 0: kith.v1.SetMarkRequest.mark:type_name -> kith.v1.Mark
 	0, // 1: kith.v1.SetMarkResponse.before:type_name -> kith.v1.Mark
 	0, // 2: kith.v1.PersonMark.mark:type_name -> kith.v1.Mark
@@ -339,9 +339,9 @@ var file_actors_feature_marks_marks_proto_depIdxs = []int32{
 	0, // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_marks_marks_proto_init() }
-func file_actors_feature_marks_marks_proto_init() {
-	if File_actors_feature_marks_marks_proto != nil {
+func init() { file_actors_feature_users_marks_marks_proto_init() }
+func file_actors_feature_users_marks_marks_proto_init() {
+	if File_actors_feature_users_marks_marks_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -349,18 +349,18 @@ func file_actors_feature_marks_marks_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_marks_marks_proto_rawDesc), len(file_actors_feature_marks_marks_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_users_marks_marks_proto_rawDesc), len(file_actors_feature_users_marks_marks_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_marks_marks_proto_goTypes,
-		DependencyIndexes: file_actors_feature_marks_marks_proto_depIdxs,
-		EnumInfos:         file_actors_feature_marks_marks_proto_enumTypes,
-		MessageInfos:      file_actors_feature_marks_marks_proto_msgTypes,
+		GoTypes:           file_actors_feature_users_marks_marks_proto_goTypes,
+		DependencyIndexes: file_actors_feature_users_marks_marks_proto_depIdxs,
+		EnumInfos:         file_actors_feature_users_marks_marks_proto_enumTypes,
+		MessageInfos:      file_actors_feature_users_marks_marks_proto_msgTypes,
 	}.Build()
-	File_actors_feature_marks_marks_proto = out.File
-	file_actors_feature_marks_marks_proto_goTypes = nil
-	file_actors_feature_marks_marks_proto_depIdxs = nil
+	File_actors_feature_users_marks_marks_proto = out.File
+	file_actors_feature_users_marks_marks_proto_goTypes = nil
+	file_actors_feature_users_marks_marks_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/meetups/meetups.proto
+// source: actors/feature/community/meetups/meetups.proto
 
 package pb
 
@@ -63,11 +63,11 @@ func (x Attendance_State) String() string {
 }
 
 func (Attendance_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_meetups_meetups_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_community_meetups_meetups_proto_enumTypes[0].Descriptor()
 }
 
 func (Attendance_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_meetups_meetups_proto_enumTypes[0]
+	return &file_actors_feature_community_meetups_meetups_proto_enumTypes[0]
 }
 
 func (x Attendance_State) Number() protoreflect.EnumNumber {
@@ -76,7 +76,7 @@ func (x Attendance_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Attendance_State.Descriptor instead.
 func (Attendance_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{0, 0}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{0, 0}
 }
 
 // A Stage is the latest point in a date's lifecycle that the timer has processed.
@@ -119,11 +119,11 @@ func (x Meetup_Date_Stage) String() string {
 }
 
 func (Meetup_Date_Stage) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_meetups_meetups_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_community_meetups_meetups_proto_enumTypes[1].Descriptor()
 }
 
 func (Meetup_Date_Stage) Type() protoreflect.EnumType {
-	return &file_actors_feature_meetups_meetups_proto_enumTypes[1]
+	return &file_actors_feature_community_meetups_meetups_proto_enumTypes[1]
 }
 
 func (x Meetup_Date_Stage) Number() protoreflect.EnumNumber {
@@ -132,7 +132,7 @@ func (x Meetup_Date_Stage) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Meetup_Date_Stage.Descriptor instead.
 func (Meetup_Date_Stage) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53, 0, 0}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{53, 0, 0}
 }
 
 // Attendance is a user's RSVP for one date of a meetup.
@@ -153,7 +153,7 @@ type Attendance struct {
 
 func (x *Attendance) Reset() {
 	*x = Attendance{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[0]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -165,7 +165,7 @@ func (x *Attendance) String() string {
 func (*Attendance) ProtoMessage() {}
 
 func (x *Attendance) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[0]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -178,7 +178,7 @@ func (x *Attendance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attendance.ProtoReflect.Descriptor instead.
 func (*Attendance) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Attendance) GetState() Attendance_State {
@@ -263,7 +263,7 @@ type MeetupItem struct {
 
 func (x *MeetupItem) Reset() {
 	*x = MeetupItem{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[1]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -275,7 +275,7 @@ func (x *MeetupItem) String() string {
 func (*MeetupItem) ProtoMessage() {}
 
 func (x *MeetupItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[1]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -288,7 +288,7 @@ func (x *MeetupItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupItem.ProtoReflect.Descriptor instead.
 func (*MeetupItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *MeetupItem) GetConversationId() uint64 {
@@ -515,7 +515,7 @@ type CreateMeetupRequest struct {
 
 func (x *CreateMeetupRequest) Reset() {
 	*x = CreateMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[2]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -527,7 +527,7 @@ func (x *CreateMeetupRequest) String() string {
 func (*CreateMeetupRequest) ProtoMessage() {}
 
 func (x *CreateMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[2]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -540,7 +540,7 @@ func (x *CreateMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateMeetupRequest.ProtoReflect.Descriptor instead.
 func (*CreateMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateMeetupRequest) GetConversationId() uint64 {
@@ -643,7 +643,7 @@ type CreateMeetupResponse struct {
 
 func (x *CreateMeetupResponse) Reset() {
 	*x = CreateMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[3]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +655,7 @@ func (x *CreateMeetupResponse) String() string {
 func (*CreateMeetupResponse) ProtoMessage() {}
 
 func (x *CreateMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[3]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +668,7 @@ func (x *CreateMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateMeetupResponse.ProtoReflect.Descriptor instead.
 func (*CreateMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateMeetupResponse) GetSeq() uint64 {
@@ -689,7 +689,7 @@ type GetMeetupRequest struct {
 
 func (x *GetMeetupRequest) Reset() {
 	*x = GetMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[4]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -701,7 +701,7 @@ func (x *GetMeetupRequest) String() string {
 func (*GetMeetupRequest) ProtoMessage() {}
 
 func (x *GetMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[4]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -714,7 +714,7 @@ func (x *GetMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMeetupRequest.ProtoReflect.Descriptor instead.
 func (*GetMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetMeetupRequest) GetConversationId() uint64 {
@@ -747,7 +747,7 @@ type GetMeetupResponse struct {
 
 func (x *GetMeetupResponse) Reset() {
 	*x = GetMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[5]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -759,7 +759,7 @@ func (x *GetMeetupResponse) String() string {
 func (*GetMeetupResponse) ProtoMessage() {}
 
 func (x *GetMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[5]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -772,7 +772,7 @@ func (x *GetMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMeetupResponse.ProtoReflect.Descriptor instead.
 func (*GetMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetMeetupResponse) GetMeetup() *MeetupItem {
@@ -797,7 +797,7 @@ type ListMeetupsRequest struct {
 
 func (x *ListMeetupsRequest) Reset() {
 	*x = ListMeetupsRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[6]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +809,7 @@ func (x *ListMeetupsRequest) String() string {
 func (*ListMeetupsRequest) ProtoMessage() {}
 
 func (x *ListMeetupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[6]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +822,7 @@ func (x *ListMeetupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMeetupsRequest.ProtoReflect.Descriptor instead.
 func (*ListMeetupsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListMeetupsRequest) GetConversationId() uint64 {
@@ -885,7 +885,7 @@ type ListMeetupsResponse struct {
 
 func (x *ListMeetupsResponse) Reset() {
 	*x = ListMeetupsResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[7]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -897,7 +897,7 @@ func (x *ListMeetupsResponse) String() string {
 func (*ListMeetupsResponse) ProtoMessage() {}
 
 func (x *ListMeetupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[7]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -910,7 +910,7 @@ func (x *ListMeetupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMeetupsResponse.ProtoReflect.Descriptor instead.
 func (*ListMeetupsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListMeetupsResponse) GetMeetups() []*MeetupItem {
@@ -935,7 +935,7 @@ type MyMeetupsRequest struct {
 
 func (x *MyMeetupsRequest) Reset() {
 	*x = MyMeetupsRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[8]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -947,7 +947,7 @@ func (x *MyMeetupsRequest) String() string {
 func (*MyMeetupsRequest) ProtoMessage() {}
 
 func (x *MyMeetupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[8]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -960,7 +960,7 @@ func (x *MyMeetupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MyMeetupsRequest.ProtoReflect.Descriptor instead.
 func (*MyMeetupsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{8}
 }
 
 type MyMeetupsResponse struct {
@@ -972,7 +972,7 @@ type MyMeetupsResponse struct {
 
 func (x *MyMeetupsResponse) Reset() {
 	*x = MyMeetupsResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[9]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -984,7 +984,7 @@ func (x *MyMeetupsResponse) String() string {
 func (*MyMeetupsResponse) ProtoMessage() {}
 
 func (x *MyMeetupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[9]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -997,7 +997,7 @@ func (x *MyMeetupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MyMeetupsResponse.ProtoReflect.Descriptor instead.
 func (*MyMeetupsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MyMeetupsResponse) GetMeetups() []*MeetupItem {
@@ -1026,7 +1026,7 @@ type ChangeMeetupRequest struct {
 
 func (x *ChangeMeetupRequest) Reset() {
 	*x = ChangeMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[10]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1038,7 +1038,7 @@ func (x *ChangeMeetupRequest) String() string {
 func (*ChangeMeetupRequest) ProtoMessage() {}
 
 func (x *ChangeMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[10]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1051,7 +1051,7 @@ func (x *ChangeMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMeetupRequest.ProtoReflect.Descriptor instead.
 func (*ChangeMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ChangeMeetupRequest) GetConversationId() uint64 {
@@ -1125,7 +1125,7 @@ type ChangeMeetupResponse struct {
 
 func (x *ChangeMeetupResponse) Reset() {
 	*x = ChangeMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[11]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1137,7 +1137,7 @@ func (x *ChangeMeetupResponse) String() string {
 func (*ChangeMeetupResponse) ProtoMessage() {}
 
 func (x *ChangeMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[11]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1150,7 +1150,7 @@ func (x *ChangeMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMeetupResponse.ProtoReflect.Descriptor instead.
 func (*ChangeMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{11}
 }
 
 type MoveMeetupRequest struct {
@@ -1167,7 +1167,7 @@ type MoveMeetupRequest struct {
 
 func (x *MoveMeetupRequest) Reset() {
 	*x = MoveMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[12]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1179,7 +1179,7 @@ func (x *MoveMeetupRequest) String() string {
 func (*MoveMeetupRequest) ProtoMessage() {}
 
 func (x *MoveMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[12]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1192,7 +1192,7 @@ func (x *MoveMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveMeetupRequest.ProtoReflect.Descriptor instead.
 func (*MoveMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MoveMeetupRequest) GetConversationId() uint64 {
@@ -1245,7 +1245,7 @@ type MoveMeetupResponse struct {
 
 func (x *MoveMeetupResponse) Reset() {
 	*x = MoveMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[13]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1257,7 +1257,7 @@ func (x *MoveMeetupResponse) String() string {
 func (*MoveMeetupResponse) ProtoMessage() {}
 
 func (x *MoveMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[13]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1270,7 +1270,7 @@ func (x *MoveMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveMeetupResponse.ProtoReflect.Descriptor instead.
 func (*MoveMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{13}
 }
 
 type CancelMeetupRequest struct {
@@ -1285,7 +1285,7 @@ type CancelMeetupRequest struct {
 
 func (x *CancelMeetupRequest) Reset() {
 	*x = CancelMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[14]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1297,7 @@ func (x *CancelMeetupRequest) String() string {
 func (*CancelMeetupRequest) ProtoMessage() {}
 
 func (x *CancelMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[14]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1310,7 @@ func (x *CancelMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelMeetupRequest.ProtoReflect.Descriptor instead.
 func (*CancelMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CancelMeetupRequest) GetConversationId() uint64 {
@@ -1349,7 +1349,7 @@ type CancelMeetupResponse struct {
 
 func (x *CancelMeetupResponse) Reset() {
 	*x = CancelMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[15]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1361,7 +1361,7 @@ func (x *CancelMeetupResponse) String() string {
 func (*CancelMeetupResponse) ProtoMessage() {}
 
 func (x *CancelMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[15]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1374,7 +1374,7 @@ func (x *CancelMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelMeetupResponse.ProtoReflect.Descriptor instead.
 func (*CancelMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{15}
 }
 
 type AnswerMeetupRequest struct {
@@ -1392,7 +1392,7 @@ type AnswerMeetupRequest struct {
 
 func (x *AnswerMeetupRequest) Reset() {
 	*x = AnswerMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[16]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1404,7 @@ func (x *AnswerMeetupRequest) String() string {
 func (*AnswerMeetupRequest) ProtoMessage() {}
 
 func (x *AnswerMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[16]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1417,7 @@ func (x *AnswerMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerMeetupRequest.ProtoReflect.Descriptor instead.
 func (*AnswerMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AnswerMeetupRequest) GetConversationId() uint64 {
@@ -1479,7 +1479,7 @@ type AnswerMeetupResponse struct {
 
 func (x *AnswerMeetupResponse) Reset() {
 	*x = AnswerMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[17]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1491,7 @@ func (x *AnswerMeetupResponse) String() string {
 func (*AnswerMeetupResponse) ProtoMessage() {}
 
 func (x *AnswerMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[17]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1504,7 @@ func (x *AnswerMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerMeetupResponse.ProtoReflect.Descriptor instead.
 func (*AnswerMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AnswerMeetupResponse) GetMine() *Attendance {
@@ -1528,7 +1528,7 @@ type MeetupAttendeesRequest struct {
 
 func (x *MeetupAttendeesRequest) Reset() {
 	*x = MeetupAttendeesRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[18]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +1540,7 @@ func (x *MeetupAttendeesRequest) String() string {
 func (*MeetupAttendeesRequest) ProtoMessage() {}
 
 func (x *MeetupAttendeesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[18]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +1553,7 @@ func (x *MeetupAttendeesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupAttendeesRequest.ProtoReflect.Descriptor instead.
 func (*MeetupAttendeesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MeetupAttendeesRequest) GetConversationId() uint64 {
@@ -1610,7 +1610,7 @@ type MeetupAttendeesResponse struct {
 
 func (x *MeetupAttendeesResponse) Reset() {
 	*x = MeetupAttendeesResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[19]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1622,7 +1622,7 @@ func (x *MeetupAttendeesResponse) String() string {
 func (*MeetupAttendeesResponse) ProtoMessage() {}
 
 func (x *MeetupAttendeesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[19]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1635,7 +1635,7 @@ func (x *MeetupAttendeesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupAttendeesResponse.ProtoReflect.Descriptor instead.
 func (*MeetupAttendeesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MeetupAttendeesResponse) GetPeople() []*Attendee {
@@ -1663,7 +1663,7 @@ type Attendee struct {
 
 func (x *Attendee) Reset() {
 	*x = Attendee{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[20]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1675,7 @@ func (x *Attendee) String() string {
 func (*Attendee) ProtoMessage() {}
 
 func (x *Attendee) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[20]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1688,7 @@ func (x *Attendee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attendee.ProtoReflect.Descriptor instead.
 func (*Attendee) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Attendee) GetUserId() string {
@@ -1726,7 +1726,7 @@ type RemoveAttendeeRequest struct {
 
 func (x *RemoveAttendeeRequest) Reset() {
 	*x = RemoveAttendeeRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[21]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1738,7 +1738,7 @@ func (x *RemoveAttendeeRequest) String() string {
 func (*RemoveAttendeeRequest) ProtoMessage() {}
 
 func (x *RemoveAttendeeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[21]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1751,7 +1751,7 @@ func (x *RemoveAttendeeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAttendeeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveAttendeeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveAttendeeRequest) GetConversationId() uint64 {
@@ -1804,7 +1804,7 @@ type RemoveAttendeeResponse struct {
 
 func (x *RemoveAttendeeResponse) Reset() {
 	*x = RemoveAttendeeResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[22]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1816,7 @@ func (x *RemoveAttendeeResponse) String() string {
 func (*RemoveAttendeeResponse) ProtoMessage() {}
 
 func (x *RemoveAttendeeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[22]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +1829,7 @@ func (x *RemoveAttendeeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAttendeeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveAttendeeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{22}
 }
 
 // CheckInRequest identifies the attendee by either `code` or `user_id`.
@@ -1847,7 +1847,7 @@ type CheckInRequest struct {
 
 func (x *CheckInRequest) Reset() {
 	*x = CheckInRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[23]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1859,7 +1859,7 @@ func (x *CheckInRequest) String() string {
 func (*CheckInRequest) ProtoMessage() {}
 
 func (x *CheckInRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[23]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1872,7 +1872,7 @@ func (x *CheckInRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckInRequest.ProtoReflect.Descriptor instead.
 func (*CheckInRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CheckInRequest) GetConversationId() uint64 {
@@ -1928,7 +1928,7 @@ type CheckInResponse struct {
 
 func (x *CheckInResponse) Reset() {
 	*x = CheckInResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[24]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1940,7 +1940,7 @@ func (x *CheckInResponse) String() string {
 func (*CheckInResponse) ProtoMessage() {}
 
 func (x *CheckInResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[24]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,7 +1953,7 @@ func (x *CheckInResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckInResponse.ProtoReflect.Descriptor instead.
 func (*CheckInResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CheckInResponse) GetGuests() uint32 {
@@ -1988,7 +1988,7 @@ type DownloadMeetupRequest struct {
 
 func (x *DownloadMeetupRequest) Reset() {
 	*x = DownloadMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[25]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2000,7 @@ func (x *DownloadMeetupRequest) String() string {
 func (*DownloadMeetupRequest) ProtoMessage() {}
 
 func (x *DownloadMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[25]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2013,7 @@ func (x *DownloadMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadMeetupRequest.ProtoReflect.Descriptor instead.
 func (*DownloadMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DownloadMeetupRequest) GetConversationId() uint64 {
@@ -2046,7 +2046,7 @@ type DownloadMeetupResponse struct {
 
 func (x *DownloadMeetupResponse) Reset() {
 	*x = DownloadMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[26]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2058,7 +2058,7 @@ func (x *DownloadMeetupResponse) String() string {
 func (*DownloadMeetupResponse) ProtoMessage() {}
 
 func (x *DownloadMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[26]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2071,7 +2071,7 @@ func (x *DownloadMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadMeetupResponse.ProtoReflect.Descriptor instead.
 func (*DownloadMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DownloadMeetupResponse) GetCalendar() string {
@@ -2091,7 +2091,7 @@ type ListRestOfMeetupsRequest struct {
 
 func (x *ListRestOfMeetupsRequest) Reset() {
 	*x = ListRestOfMeetupsRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[27]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +2103,7 @@ func (x *ListRestOfMeetupsRequest) String() string {
 func (*ListRestOfMeetupsRequest) ProtoMessage() {}
 
 func (x *ListRestOfMeetupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[27]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +2116,7 @@ func (x *ListRestOfMeetupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRestOfMeetupsRequest.ProtoReflect.Descriptor instead.
 func (*ListRestOfMeetupsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListRestOfMeetupsRequest) GetConversationId() uint64 {
@@ -2143,7 +2143,7 @@ type MaySeeAttendeeRequest struct {
 
 func (x *MaySeeAttendeeRequest) Reset() {
 	*x = MaySeeAttendeeRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2155,7 @@ func (x *MaySeeAttendeeRequest) String() string {
 func (*MaySeeAttendeeRequest) ProtoMessage() {}
 
 func (x *MaySeeAttendeeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2168,7 @@ func (x *MaySeeAttendeeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySeeAttendeeRequest.ProtoReflect.Descriptor instead.
 func (*MaySeeAttendeeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MaySeeAttendeeRequest) GetUserId() string {
@@ -2194,7 +2194,7 @@ type MaySeeAttendeeResponse struct {
 
 func (x *MaySeeAttendeeResponse) Reset() {
 	*x = MaySeeAttendeeResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2206,7 @@ func (x *MaySeeAttendeeResponse) String() string {
 func (*MaySeeAttendeeResponse) ProtoMessage() {}
 
 func (x *MaySeeAttendeeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2219,7 @@ func (x *MaySeeAttendeeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySeeAttendeeResponse.ProtoReflect.Descriptor instead.
 func (*MaySeeAttendeeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MaySeeAttendeeResponse) GetYes() bool {
@@ -2238,7 +2238,7 @@ type TickMeetupRequest struct {
 
 func (x *TickMeetupRequest) Reset() {
 	*x = TickMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[30]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2250,7 +2250,7 @@ func (x *TickMeetupRequest) String() string {
 func (*TickMeetupRequest) ProtoMessage() {}
 
 func (x *TickMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[30]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2263,7 +2263,7 @@ func (x *TickMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickMeetupRequest.ProtoReflect.Descriptor instead.
 func (*TickMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TickMeetupRequest) GetSeq() uint64 {
@@ -2281,7 +2281,7 @@ type TickMeetupResponse struct {
 
 func (x *TickMeetupResponse) Reset() {
 	*x = TickMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[31]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2293,7 +2293,7 @@ func (x *TickMeetupResponse) String() string {
 func (*TickMeetupResponse) ProtoMessage() {}
 
 func (x *TickMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[31]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2306,7 +2306,7 @@ func (x *TickMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickMeetupResponse.ProtoReflect.Descriptor instead.
 func (*TickMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{31}
 }
 
 type NotifyAttendeesRequest struct {
@@ -2323,7 +2323,7 @@ type NotifyAttendeesRequest struct {
 
 func (x *NotifyAttendeesRequest) Reset() {
 	*x = NotifyAttendeesRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2335,7 @@ func (x *NotifyAttendeesRequest) String() string {
 func (*NotifyAttendeesRequest) ProtoMessage() {}
 
 func (x *NotifyAttendeesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2348,7 @@ func (x *NotifyAttendeesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyAttendeesRequest.ProtoReflect.Descriptor instead.
 func (*NotifyAttendeesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NotifyAttendeesRequest) GetSeq() uint64 {
@@ -2401,7 +2401,7 @@ type NotifyAttendeesResponse struct {
 
 func (x *NotifyAttendeesResponse) Reset() {
 	*x = NotifyAttendeesResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2413,7 +2413,7 @@ func (x *NotifyAttendeesResponse) String() string {
 func (*NotifyAttendeesResponse) ProtoMessage() {}
 
 func (x *NotifyAttendeesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2426,7 +2426,7 @@ func (x *NotifyAttendeesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyAttendeesResponse.ProtoReflect.Descriptor instead.
 func (*NotifyAttendeesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{33}
 }
 
 type AbandonMeetupRequest struct {
@@ -2438,7 +2438,7 @@ type AbandonMeetupRequest struct {
 
 func (x *AbandonMeetupRequest) Reset() {
 	*x = AbandonMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[34]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2450,7 +2450,7 @@ func (x *AbandonMeetupRequest) String() string {
 func (*AbandonMeetupRequest) ProtoMessage() {}
 
 func (x *AbandonMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[34]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2463,7 +2463,7 @@ func (x *AbandonMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonMeetupRequest.ProtoReflect.Descriptor instead.
 func (*AbandonMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AbandonMeetupRequest) GetSeq() uint64 {
@@ -2481,7 +2481,7 @@ type AbandonMeetupResponse struct {
 
 func (x *AbandonMeetupResponse) Reset() {
 	*x = AbandonMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[35]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2493,7 +2493,7 @@ func (x *AbandonMeetupResponse) String() string {
 func (*AbandonMeetupResponse) ProtoMessage() {}
 
 func (x *AbandonMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[35]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2506,7 +2506,7 @@ func (x *AbandonMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonMeetupResponse.ProtoReflect.Descriptor instead.
 func (*AbandonMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{35}
 }
 
 type ApplyMeetupBlockRequest struct {
@@ -2518,7 +2518,7 @@ type ApplyMeetupBlockRequest struct {
 
 func (x *ApplyMeetupBlockRequest) Reset() {
 	*x = ApplyMeetupBlockRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2530,7 +2530,7 @@ func (x *ApplyMeetupBlockRequest) String() string {
 func (*ApplyMeetupBlockRequest) ProtoMessage() {}
 
 func (x *ApplyMeetupBlockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2543,7 +2543,7 @@ func (x *ApplyMeetupBlockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyMeetupBlockRequest.ProtoReflect.Descriptor instead.
 func (*ApplyMeetupBlockRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ApplyMeetupBlockRequest) GetUser() uint64 {
@@ -2561,7 +2561,7 @@ type ApplyMeetupBlockResponse struct {
 
 func (x *ApplyMeetupBlockResponse) Reset() {
 	*x = ApplyMeetupBlockResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2573,7 +2573,7 @@ func (x *ApplyMeetupBlockResponse) String() string {
 func (*ApplyMeetupBlockResponse) ProtoMessage() {}
 
 func (x *ApplyMeetupBlockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2586,7 +2586,7 @@ func (x *ApplyMeetupBlockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyMeetupBlockResponse.ProtoReflect.Descriptor instead.
 func (*ApplyMeetupBlockResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{37}
 }
 
 type DropMeetupsRequest struct {
@@ -2599,7 +2599,7 @@ type DropMeetupsRequest struct {
 
 func (x *DropMeetupsRequest) Reset() {
 	*x = DropMeetupsRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[38]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2611,7 @@ func (x *DropMeetupsRequest) String() string {
 func (*DropMeetupsRequest) ProtoMessage() {}
 
 func (x *DropMeetupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[38]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2624,7 @@ func (x *DropMeetupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropMeetupsRequest.ProtoReflect.Descriptor instead.
 func (*DropMeetupsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DropMeetupsRequest) GetFrom() uint64 {
@@ -2649,7 +2649,7 @@ type DropMeetupsResponse struct {
 
 func (x *DropMeetupsResponse) Reset() {
 	*x = DropMeetupsResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[39]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2661,7 @@ func (x *DropMeetupsResponse) String() string {
 func (*DropMeetupsResponse) ProtoMessage() {}
 
 func (x *DropMeetupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[39]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2674,7 @@ func (x *DropMeetupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropMeetupsResponse.ProtoReflect.Descriptor instead.
 func (*DropMeetupsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{39}
 }
 
 type OpenCalendarRequest struct {
@@ -2687,7 +2687,7 @@ type OpenCalendarRequest struct {
 
 func (x *OpenCalendarRequest) Reset() {
 	*x = OpenCalendarRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[40]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2699,7 +2699,7 @@ func (x *OpenCalendarRequest) String() string {
 func (*OpenCalendarRequest) ProtoMessage() {}
 
 func (x *OpenCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[40]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2712,7 +2712,7 @@ func (x *OpenCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCalendarRequest.ProtoReflect.Descriptor instead.
 func (*OpenCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *OpenCalendarRequest) GetRequestId() string {
@@ -2737,7 +2737,7 @@ type OpenCalendarResponse struct {
 
 func (x *OpenCalendarResponse) Reset() {
 	*x = OpenCalendarResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[41]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2749,7 +2749,7 @@ func (x *OpenCalendarResponse) String() string {
 func (*OpenCalendarResponse) ProtoMessage() {}
 
 func (x *OpenCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[41]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2762,7 +2762,7 @@ func (x *OpenCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCalendarResponse.ProtoReflect.Descriptor instead.
 func (*OpenCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{41}
 }
 
 type ListCalendarsRequest struct {
@@ -2773,7 +2773,7 @@ type ListCalendarsRequest struct {
 
 func (x *ListCalendarsRequest) Reset() {
 	*x = ListCalendarsRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[42]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +2785,7 @@ func (x *ListCalendarsRequest) String() string {
 func (*ListCalendarsRequest) ProtoMessage() {}
 
 func (x *ListCalendarsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[42]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2798,7 @@ func (x *ListCalendarsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCalendarsRequest.ProtoReflect.Descriptor instead.
 func (*ListCalendarsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{42}
 }
 
 type ListCalendarsResponse struct {
@@ -2810,7 +2810,7 @@ type ListCalendarsResponse struct {
 
 func (x *ListCalendarsResponse) Reset() {
 	*x = ListCalendarsResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[43]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2822,7 +2822,7 @@ func (x *ListCalendarsResponse) String() string {
 func (*ListCalendarsResponse) ProtoMessage() {}
 
 func (x *ListCalendarsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[43]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2835,7 +2835,7 @@ func (x *ListCalendarsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCalendarsResponse.ProtoReflect.Descriptor instead.
 func (*ListCalendarsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListCalendarsResponse) GetCalendars() []*CalendarItem {
@@ -2856,7 +2856,7 @@ type CalendarItem struct {
 
 func (x *CalendarItem) Reset() {
 	*x = CalendarItem{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[44]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2868,7 +2868,7 @@ func (x *CalendarItem) String() string {
 func (*CalendarItem) ProtoMessage() {}
 
 func (x *CalendarItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[44]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2881,7 +2881,7 @@ func (x *CalendarItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarItem.ProtoReflect.Descriptor instead.
 func (*CalendarItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CalendarItem) GetTribeId() uint64 {
@@ -2915,7 +2915,7 @@ type CloseCalendarRequest struct {
 
 func (x *CloseCalendarRequest) Reset() {
 	*x = CloseCalendarRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[45]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2927,7 +2927,7 @@ func (x *CloseCalendarRequest) String() string {
 func (*CloseCalendarRequest) ProtoMessage() {}
 
 func (x *CloseCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[45]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2940,7 +2940,7 @@ func (x *CloseCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCalendarRequest.ProtoReflect.Descriptor instead.
 func (*CloseCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CloseCalendarRequest) GetRequestId() string {
@@ -2965,7 +2965,7 @@ type CloseCalendarResponse struct {
 
 func (x *CloseCalendarResponse) Reset() {
 	*x = CloseCalendarResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[46]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2977,7 +2977,7 @@ func (x *CloseCalendarResponse) String() string {
 func (*CloseCalendarResponse) ProtoMessage() {}
 
 func (x *CloseCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[46]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2990,7 +2990,7 @@ func (x *CloseCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCalendarResponse.ProtoReflect.Descriptor instead.
 func (*CloseCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{46}
 }
 
 type CalendarOwnerRequest struct {
@@ -3004,7 +3004,7 @@ type CalendarOwnerRequest struct {
 
 func (x *CalendarOwnerRequest) Reset() {
 	*x = CalendarOwnerRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[47]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3016,7 +3016,7 @@ func (x *CalendarOwnerRequest) String() string {
 func (*CalendarOwnerRequest) ProtoMessage() {}
 
 func (x *CalendarOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[47]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3029,7 +3029,7 @@ func (x *CalendarOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarOwnerRequest.ProtoReflect.Descriptor instead.
 func (*CalendarOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CalendarOwnerRequest) GetUser() uint64 {
@@ -3062,7 +3062,7 @@ type CalendarOwnerResponse struct {
 
 func (x *CalendarOwnerResponse) Reset() {
 	*x = CalendarOwnerResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[48]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3074,7 +3074,7 @@ func (x *CalendarOwnerResponse) String() string {
 func (*CalendarOwnerResponse) ProtoMessage() {}
 
 func (x *CalendarOwnerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[48]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3087,7 +3087,7 @@ func (x *CalendarOwnerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarOwnerResponse.ProtoReflect.Descriptor instead.
 func (*CalendarOwnerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CalendarOwnerResponse) GetUserId() string {
@@ -3107,7 +3107,7 @@ type ReadCalendarRequest struct {
 
 func (x *ReadCalendarRequest) Reset() {
 	*x = ReadCalendarRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[49]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3119,7 +3119,7 @@ func (x *ReadCalendarRequest) String() string {
 func (*ReadCalendarRequest) ProtoMessage() {}
 
 func (x *ReadCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[49]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3132,7 +3132,7 @@ func (x *ReadCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadCalendarRequest.ProtoReflect.Descriptor instead.
 func (*ReadCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReadCalendarRequest) GetTribeId() uint64 {
@@ -3158,7 +3158,7 @@ type ReadCalendarResponse struct {
 
 func (x *ReadCalendarResponse) Reset() {
 	*x = ReadCalendarResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[50]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3170,7 +3170,7 @@ func (x *ReadCalendarResponse) String() string {
 func (*ReadCalendarResponse) ProtoMessage() {}
 
 func (x *ReadCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[50]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3183,7 +3183,7 @@ func (x *ReadCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadCalendarResponse.ProtoReflect.Descriptor instead.
 func (*ReadCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReadCalendarResponse) GetCalendar() string {
@@ -3204,7 +3204,7 @@ type MeetupChanged struct {
 
 func (x *MeetupChanged) Reset() {
 	*x = MeetupChanged{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[51]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3216,7 +3216,7 @@ func (x *MeetupChanged) String() string {
 func (*MeetupChanged) ProtoMessage() {}
 
 func (x *MeetupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[51]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3229,7 +3229,7 @@ func (x *MeetupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupChanged.ProtoReflect.Descriptor instead.
 func (*MeetupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MeetupChanged) GetSeq() uint64 {
@@ -3250,7 +3250,7 @@ type AttendanceChanged struct {
 
 func (x *AttendanceChanged) Reset() {
 	*x = AttendanceChanged{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[52]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3262,7 +3262,7 @@ func (x *AttendanceChanged) String() string {
 func (*AttendanceChanged) ProtoMessage() {}
 
 func (x *AttendanceChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[52]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3275,7 @@ func (x *AttendanceChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttendanceChanged.ProtoReflect.Descriptor instead.
 func (*AttendanceChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AttendanceChanged) GetSeq() uint64 {
@@ -3304,7 +3304,7 @@ type Meetup struct {
 
 func (x *Meetup) Reset() {
 	*x = Meetup{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[53]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3316,7 +3316,7 @@ func (x *Meetup) String() string {
 func (*Meetup) ProtoMessage() {}
 
 func (x *Meetup) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[53]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3329,7 +3329,7 @@ func (x *Meetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meetup.ProtoReflect.Descriptor instead.
 func (*Meetup) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Meetup) GetOrganiser() uint32 {
@@ -3412,7 +3412,7 @@ type MeetupAddress struct {
 
 func (x *MeetupAddress) Reset() {
 	*x = MeetupAddress{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[54]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3424,7 +3424,7 @@ func (x *MeetupAddress) String() string {
 func (*MeetupAddress) ProtoMessage() {}
 
 func (x *MeetupAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[54]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3437,7 +3437,7 @@ func (x *MeetupAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupAddress.ProtoReflect.Descriptor instead.
 func (*MeetupAddress) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MeetupAddress) GetAddress() string {
@@ -3458,7 +3458,7 @@ type OpenMeetup struct {
 
 func (x *OpenMeetup) Reset() {
 	*x = OpenMeetup{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[55]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3470,7 @@ func (x *OpenMeetup) String() string {
 func (*OpenMeetup) ProtoMessage() {}
 
 func (x *OpenMeetup) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[55]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3483,7 @@ func (x *OpenMeetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenMeetup.ProtoReflect.Descriptor instead.
 func (*OpenMeetup) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *OpenMeetup) GetOrganiser() uint32 {
@@ -3514,7 +3514,7 @@ type MeetupTally struct {
 
 func (x *MeetupTally) Reset() {
 	*x = MeetupTally{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[56]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3526,7 +3526,7 @@ func (x *MeetupTally) String() string {
 func (*MeetupTally) ProtoMessage() {}
 
 func (x *MeetupTally) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[56]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3539,7 +3539,7 @@ func (x *MeetupTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupTally.ProtoReflect.Descriptor instead.
 func (*MeetupTally) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *MeetupTally) GetGoing() uint32 {
@@ -3591,7 +3591,7 @@ type MeetupAnswer struct {
 
 func (x *MeetupAnswer) Reset() {
 	*x = MeetupAnswer{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[57]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3603,7 +3603,7 @@ func (x *MeetupAnswer) String() string {
 func (*MeetupAnswer) ProtoMessage() {}
 
 func (x *MeetupAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[57]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3616,7 +3616,7 @@ func (x *MeetupAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupAnswer.ProtoReflect.Descriptor instead.
 func (*MeetupAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *MeetupAnswer) GetState() Attendance_State {
@@ -3665,7 +3665,7 @@ type MeetupTicket struct {
 
 func (x *MeetupTicket) Reset() {
 	*x = MeetupTicket{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[58]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3677,7 +3677,7 @@ func (x *MeetupTicket) String() string {
 func (*MeetupTicket) ProtoMessage() {}
 
 func (x *MeetupTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[58]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3690,7 +3690,7 @@ func (x *MeetupTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupTicket.ProtoReflect.Descriptor instead.
 func (*MeetupTicket) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MeetupTicket) GetMember() uint32 {
@@ -3711,7 +3711,7 @@ type Calendar struct {
 
 func (x *Calendar) Reset() {
 	*x = Calendar{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[59]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3723,7 +3723,7 @@ func (x *Calendar) String() string {
 func (*Calendar) ProtoMessage() {}
 
 func (x *Calendar) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[59]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3736,7 +3736,7 @@ func (x *Calendar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calendar.ProtoReflect.Descriptor instead.
 func (*Calendar) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Calendar) GetAt() int64 {
@@ -3763,7 +3763,7 @@ type CalendarsChanged struct {
 
 func (x *CalendarsChanged) Reset() {
 	*x = CalendarsChanged{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[60]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3775,7 +3775,7 @@ func (x *CalendarsChanged) String() string {
 func (*CalendarsChanged) ProtoMessage() {}
 
 func (x *CalendarsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[60]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3788,7 +3788,7 @@ func (x *CalendarsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarsChanged.ProtoReflect.Descriptor instead.
 func (*CalendarsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{60}
 }
 
 type Meetup_Date struct {
@@ -3803,7 +3803,7 @@ type Meetup_Date struct {
 
 func (x *Meetup_Date) Reset() {
 	*x = Meetup_Date{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[61]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3815,7 +3815,7 @@ func (x *Meetup_Date) String() string {
 func (*Meetup_Date) ProtoMessage() {}
 
 func (x *Meetup_Date) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[61]
+	mi := &file_actors_feature_community_meetups_meetups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3828,7 +3828,7 @@ func (x *Meetup_Date) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meetup_Date.ProtoReflect.Descriptor instead.
 func (*Meetup_Date) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53, 0}
+	return file_actors_feature_community_meetups_meetups_proto_rawDescGZIP(), []int{53, 0}
 }
 
 func (x *Meetup_Date) GetStartsAt() int64 {
@@ -3859,11 +3859,11 @@ func (x *Meetup_Date) GetStage() Meetup_Date_Stage {
 	return Meetup_Date_STAGE_UNSPECIFIED
 }
 
-var File_actors_feature_meetups_meetups_proto protoreflect.FileDescriptor
+var File_actors_feature_community_meetups_meetups_proto protoreflect.FileDescriptor
 
-const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
+const file_actors_feature_community_meetups_meetups_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/meetups/meetups.proto\x12\akith.v1\x1a$actors/feature/notices/notices.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa1\x02\n" +
+	".actors/feature/community/meetups/meetups.proto\x12\akith.v1\x1a.actors/feature/community/notices/notices.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa1\x02\n" +
 	"\n" +
 	"Attendance\x12/\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x19.kith.v1.Attendance.StateR\x05state\x12\x16\n" +
@@ -4188,20 +4188,20 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\x04Read\x12\x1c.kith.v1.ReadCalendarRequest\x1a\x1d.kith.v1.ReadCalendarResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_meetups_meetups_proto_rawDescOnce sync.Once
-	file_actors_feature_meetups_meetups_proto_rawDescData []byte
+	file_actors_feature_community_meetups_meetups_proto_rawDescOnce sync.Once
+	file_actors_feature_community_meetups_meetups_proto_rawDescData []byte
 )
 
-func file_actors_feature_meetups_meetups_proto_rawDescGZIP() []byte {
-	file_actors_feature_meetups_meetups_proto_rawDescOnce.Do(func() {
-		file_actors_feature_meetups_meetups_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_meetups_meetups_proto_rawDesc), len(file_actors_feature_meetups_meetups_proto_rawDesc)))
+func file_actors_feature_community_meetups_meetups_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_meetups_meetups_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_meetups_meetups_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_meetups_meetups_proto_rawDesc), len(file_actors_feature_community_meetups_meetups_proto_rawDesc)))
 	})
-	return file_actors_feature_meetups_meetups_proto_rawDescData
+	return file_actors_feature_community_meetups_meetups_proto_rawDescData
 }
 
-var file_actors_feature_meetups_meetups_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_meetups_meetups_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
-var file_actors_feature_meetups_meetups_proto_goTypes = []any{
+var file_actors_feature_community_meetups_meetups_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_community_meetups_meetups_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_actors_feature_community_meetups_meetups_proto_goTypes = []any{
 	(Attendance_State)(0),            // 0: kith.v1.Attendance.State
 	(Meetup_Date_Stage)(0),           // 1: kith.v1.Meetup.Date.Stage
 	(*Attendance)(nil),               // 2: kith.v1.Attendance
@@ -4269,7 +4269,7 @@ var file_actors_feature_meetups_meetups_proto_goTypes = []any{
 	(*Readers)(nil),                  // 64: kith.v1.Readers
 	(PostNotice_Why)(0),              // 65: kith.v1.PostNotice.Why
 }
-var file_actors_feature_meetups_meetups_proto_depIdxs = []int32{
+var file_actors_feature_community_meetups_meetups_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Attendance.state:type_name -> kith.v1.Attendance.State
 	2,  // 1: kith.v1.MeetupItem.mine:type_name -> kith.v1.Attendance
 	64, // 2: kith.v1.CreateMeetupRequest.readers:type_name -> kith.v1.Readers
@@ -4341,31 +4341,31 @@ var file_actors_feature_meetups_meetups_proto_depIdxs = []int32{
 	0,  // [0:16] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_meetups_meetups_proto_init() }
-func file_actors_feature_meetups_meetups_proto_init() {
-	if File_actors_feature_meetups_meetups_proto != nil {
+func init() { file_actors_feature_community_meetups_meetups_proto_init() }
+func file_actors_feature_community_meetups_meetups_proto_init() {
+	if File_actors_feature_community_meetups_meetups_proto != nil {
 		return
 	}
-	file_actors_feature_notices_notices_proto_init()
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_community_notices_notices_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_meetups_meetups_proto_msgTypes[10].OneofWrappers = []any{}
+	file_actors_feature_community_meetups_meetups_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_meetups_meetups_proto_rawDesc), len(file_actors_feature_meetups_meetups_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_meetups_meetups_proto_rawDesc), len(file_actors_feature_community_meetups_meetups_proto_rawDesc)),
 			NumEnums:      2,
 			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
-		GoTypes:           file_actors_feature_meetups_meetups_proto_goTypes,
-		DependencyIndexes: file_actors_feature_meetups_meetups_proto_depIdxs,
-		EnumInfos:         file_actors_feature_meetups_meetups_proto_enumTypes,
-		MessageInfos:      file_actors_feature_meetups_meetups_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_meetups_meetups_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_meetups_meetups_proto_depIdxs,
+		EnumInfos:         file_actors_feature_community_meetups_meetups_proto_enumTypes,
+		MessageInfos:      file_actors_feature_community_meetups_meetups_proto_msgTypes,
 	}.Build()
-	File_actors_feature_meetups_meetups_proto = out.File
-	file_actors_feature_meetups_meetups_proto_goTypes = nil
-	file_actors_feature_meetups_meetups_proto_depIdxs = nil
+	File_actors_feature_community_meetups_meetups_proto = out.File
+	file_actors_feature_community_meetups_meetups_proto_goTypes = nil
+	file_actors_feature_community_meetups_meetups_proto_depIdxs = nil
 }

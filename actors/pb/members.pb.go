@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/directory/members.proto
+// source: actors/feature/platform/directory/members.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type SearchMemberDirectoryRequest struct {
 
 func (x *SearchMemberDirectoryRequest) Reset() {
 	*x = SearchMemberDirectoryRequest{}
-	mi := &file_actors_feature_directory_members_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_directory_members_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *SearchMemberDirectoryRequest) String() string {
 func (*SearchMemberDirectoryRequest) ProtoMessage() {}
 
 func (x *SearchMemberDirectoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_members_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_directory_members_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *SearchMemberDirectoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMemberDirectoryRequest.ProtoReflect.Descriptor instead.
 func (*SearchMemberDirectoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_members_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_platform_directory_members_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SearchMemberDirectoryRequest) GetWords() string {
@@ -83,7 +83,7 @@ type SearchMemberDirectoryResponse struct {
 
 func (x *SearchMemberDirectoryResponse) Reset() {
 	*x = SearchMemberDirectoryResponse{}
-	mi := &file_actors_feature_directory_members_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_directory_members_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -95,7 +95,7 @@ func (x *SearchMemberDirectoryResponse) String() string {
 func (*SearchMemberDirectoryResponse) ProtoMessage() {}
 
 func (x *SearchMemberDirectoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_members_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_directory_members_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -108,7 +108,7 @@ func (x *SearchMemberDirectoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMemberDirectoryResponse.ProtoReflect.Descriptor instead.
 func (*SearchMemberDirectoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_members_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_platform_directory_members_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *SearchMemberDirectoryResponse) GetPeople() []*PersonItem {
@@ -136,7 +136,7 @@ type MatchMemberRequest struct {
 
 func (x *MatchMemberRequest) Reset() {
 	*x = MatchMemberRequest{}
-	mi := &file_actors_feature_directory_members_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_directory_members_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -148,7 +148,7 @@ func (x *MatchMemberRequest) String() string {
 func (*MatchMemberRequest) ProtoMessage() {}
 
 func (x *MatchMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_members_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_directory_members_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -161,7 +161,7 @@ func (x *MatchMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchMemberRequest.ProtoReflect.Descriptor instead.
 func (*MatchMemberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_members_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_platform_directory_members_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *MatchMemberRequest) GetUser() uint64 {
@@ -194,7 +194,7 @@ type MatchMemberResponse struct {
 
 func (x *MatchMemberResponse) Reset() {
 	*x = MatchMemberResponse{}
-	mi := &file_actors_feature_directory_members_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_directory_members_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +206,7 @@ func (x *MatchMemberResponse) String() string {
 func (*MatchMemberResponse) ProtoMessage() {}
 
 func (x *MatchMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directory_members_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_directory_members_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +219,7 @@ func (x *MatchMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchMemberResponse.ProtoReflect.Descriptor instead.
 func (*MatchMemberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directory_members_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_platform_directory_members_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MatchMemberResponse) GetUserId() string {
@@ -229,11 +229,11 @@ func (x *MatchMemberResponse) GetUserId() string {
 	return ""
 }
 
-var File_actors_feature_directory_members_proto protoreflect.FileDescriptor
+var File_actors_feature_platform_directory_members_proto protoreflect.FileDescriptor
 
-const file_actors_feature_directory_members_proto_rawDesc = "" +
+const file_actors_feature_platform_directory_members_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/directory/members.proto\x12\akith.v1\x1a\"actors/feature/people/people.proto\x1a\x17actors/pb/options.proto\"L\n" +
+	"/actors/feature/platform/directory/members.proto\x12\akith.v1\x1a(actors/feature/users/people/people.proto\x1a\x17actors/pb/options.proto\"L\n" +
 	"\x1cSearchMemberDirectoryRequest\x12\x14\n" +
 	"\x05words\x18\x01 \x01(\tR\x05words\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"d\n" +
@@ -251,26 +251,26 @@ const file_actors_feature_directory_members_proto_rawDesc = "" +
 	"\x05Match\x12\x1b.kith.v1.MatchMemberRequest\x1a\x1c.kith.v1.MatchMemberResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_directory_members_proto_rawDescOnce sync.Once
-	file_actors_feature_directory_members_proto_rawDescData []byte
+	file_actors_feature_platform_directory_members_proto_rawDescOnce sync.Once
+	file_actors_feature_platform_directory_members_proto_rawDescData []byte
 )
 
-func file_actors_feature_directory_members_proto_rawDescGZIP() []byte {
-	file_actors_feature_directory_members_proto_rawDescOnce.Do(func() {
-		file_actors_feature_directory_members_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_directory_members_proto_rawDesc), len(file_actors_feature_directory_members_proto_rawDesc)))
+func file_actors_feature_platform_directory_members_proto_rawDescGZIP() []byte {
+	file_actors_feature_platform_directory_members_proto_rawDescOnce.Do(func() {
+		file_actors_feature_platform_directory_members_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_platform_directory_members_proto_rawDesc), len(file_actors_feature_platform_directory_members_proto_rawDesc)))
 	})
-	return file_actors_feature_directory_members_proto_rawDescData
+	return file_actors_feature_platform_directory_members_proto_rawDescData
 }
 
-var file_actors_feature_directory_members_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
-var file_actors_feature_directory_members_proto_goTypes = []any{
+var file_actors_feature_platform_directory_members_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_actors_feature_platform_directory_members_proto_goTypes = []any{
 	(*SearchMemberDirectoryRequest)(nil),  // 0: kith.v1.SearchMemberDirectoryRequest
 	(*SearchMemberDirectoryResponse)(nil), // 1: kith.v1.SearchMemberDirectoryResponse
 	(*MatchMemberRequest)(nil),            // 2: kith.v1.MatchMemberRequest
 	(*MatchMemberResponse)(nil),           // 3: kith.v1.MatchMemberResponse
 	(*PersonItem)(nil),                    // 4: kith.v1.PersonItem
 }
-var file_actors_feature_directory_members_proto_depIdxs = []int32{
+var file_actors_feature_platform_directory_members_proto_depIdxs = []int32{
 	4, // 0: kith.v1.SearchMemberDirectoryResponse.people:type_name -> kith.v1.PersonItem
 	0, // 1: kith.v1.MemberDirectory.Search:input_type -> kith.v1.SearchMemberDirectoryRequest
 	2, // 2: kith.v1.MemberDirectory.Match:input_type -> kith.v1.MatchMemberRequest
@@ -283,28 +283,28 @@ var file_actors_feature_directory_members_proto_depIdxs = []int32{
 	0, // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_directory_members_proto_init() }
-func file_actors_feature_directory_members_proto_init() {
-	if File_actors_feature_directory_members_proto != nil {
+func init() { file_actors_feature_platform_directory_members_proto_init() }
+func file_actors_feature_platform_directory_members_proto_init() {
+	if File_actors_feature_platform_directory_members_proto != nil {
 		return
 	}
-	file_actors_feature_people_people_proto_init()
+	file_actors_feature_users_people_people_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_directory_members_proto_rawDesc), len(file_actors_feature_directory_members_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_platform_directory_members_proto_rawDesc), len(file_actors_feature_platform_directory_members_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_directory_members_proto_goTypes,
-		DependencyIndexes: file_actors_feature_directory_members_proto_depIdxs,
-		MessageInfos:      file_actors_feature_directory_members_proto_msgTypes,
+		GoTypes:           file_actors_feature_platform_directory_members_proto_goTypes,
+		DependencyIndexes: file_actors_feature_platform_directory_members_proto_depIdxs,
+		MessageInfos:      file_actors_feature_platform_directory_members_proto_msgTypes,
 	}.Build()
-	File_actors_feature_directory_members_proto = out.File
-	file_actors_feature_directory_members_proto_goTypes = nil
-	file_actors_feature_directory_members_proto_depIdxs = nil
+	File_actors_feature_platform_directory_members_proto = out.File
+	file_actors_feature_platform_directory_members_proto_goTypes = nil
+	file_actors_feature_platform_directory_members_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/messages/messages.proto
+// source: actors/feature/messaging/messages/messages.proto
 
 package pb
 
@@ -67,11 +67,11 @@ func (x Readers_Kind) String() string {
 }
 
 func (Readers_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_messages_messages_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_messaging_messages_messages_proto_enumTypes[0].Descriptor()
 }
 
 func (Readers_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_messages_messages_proto_enumTypes[0]
+	return &file_actors_feature_messaging_messages_messages_proto_enumTypes[0]
 }
 
 func (x Readers_Kind) Number() protoreflect.EnumNumber {
@@ -80,7 +80,7 @@ func (x Readers_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Readers_Kind.Descriptor instead.
 func (Readers_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{4, 0}
 }
 
 type CallRecord_Outcome int32
@@ -128,11 +128,11 @@ func (x CallRecord_Outcome) String() string {
 }
 
 func (CallRecord_Outcome) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_messages_messages_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_messaging_messages_messages_proto_enumTypes[1].Descriptor()
 }
 
 func (CallRecord_Outcome) Type() protoreflect.EnumType {
-	return &file_actors_feature_messages_messages_proto_enumTypes[1]
+	return &file_actors_feature_messaging_messages_messages_proto_enumTypes[1]
 }
 
 func (x CallRecord_Outcome) Number() protoreflect.EnumNumber {
@@ -141,7 +141,7 @@ func (x CallRecord_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CallRecord_Outcome.Descriptor instead.
 func (CallRecord_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{40, 0}
 }
 
 // An Ending is the reason that an answer ended. For COMPLETE through FAILED, the message contains the
@@ -223,11 +223,11 @@ func (x Generated_Ending) String() string {
 }
 
 func (Generated_Ending) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_messages_messages_proto_enumTypes[2].Descriptor()
+	return file_actors_feature_messaging_messages_messages_proto_enumTypes[2].Descriptor()
 }
 
 func (Generated_Ending) Type() protoreflect.EnumType {
-	return &file_actors_feature_messages_messages_proto_enumTypes[2]
+	return &file_actors_feature_messaging_messages_messages_proto_enumTypes[2]
 }
 
 func (x Generated_Ending) Number() protoreflect.EnumNumber {
@@ -236,7 +236,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{64, 0}
 }
 
 type ExportMessagesRequest struct {
@@ -251,7 +251,7 @@ type ExportMessagesRequest struct {
 
 func (x *ExportMessagesRequest) Reset() {
 	*x = ExportMessagesRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -263,7 +263,7 @@ func (x *ExportMessagesRequest) String() string {
 func (*ExportMessagesRequest) ProtoMessage() {}
 
 func (x *ExportMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -276,7 +276,7 @@ func (x *ExportMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportMessagesRequest.ProtoReflect.Descriptor instead.
 func (*ExportMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ExportMessagesRequest) GetConversationId() uint64 {
@@ -319,7 +319,7 @@ type ExportMessagesResponse struct {
 
 func (x *ExportMessagesResponse) Reset() {
 	*x = ExportMessagesResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -331,7 +331,7 @@ func (x *ExportMessagesResponse) String() string {
 func (*ExportMessagesResponse) ProtoMessage() {}
 
 func (x *ExportMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -344,7 +344,7 @@ func (x *ExportMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportMessagesResponse.ProtoReflect.Descriptor instead.
 func (*ExportMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ExportMessagesResponse) GetMessages() []*ExportMessagesResponse_Item {
@@ -395,7 +395,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -407,7 +407,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -420,7 +420,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SendRequest) GetConversationId() uint64 {
@@ -507,7 +507,7 @@ type ViaBot struct {
 
 func (x *ViaBot) Reset() {
 	*x = ViaBot{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -519,7 +519,7 @@ func (x *ViaBot) String() string {
 func (*ViaBot) ProtoMessage() {}
 
 func (x *ViaBot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +532,7 @@ func (x *ViaBot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViaBot.ProtoReflect.Descriptor instead.
 func (*ViaBot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ViaBot) GetBotId() string {
@@ -576,7 +576,7 @@ type Readers struct {
 
 func (x *Readers) Reset() {
 	*x = Readers{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +588,7 @@ func (x *Readers) String() string {
 func (*Readers) ProtoMessage() {}
 
 func (x *Readers) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +601,7 @@ func (x *Readers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Readers.ProtoReflect.Descriptor instead.
 func (*Readers) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Readers) GetKind() Readers_Kind {
@@ -630,7 +630,7 @@ type FileSource struct {
 
 func (x *FileSource) Reset() {
 	*x = FileSource{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -642,7 +642,7 @@ func (x *FileSource) String() string {
 func (*FileSource) ProtoMessage() {}
 
 func (x *FileSource) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -655,7 +655,7 @@ func (x *FileSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSource.ProtoReflect.Descriptor instead.
 func (*FileSource) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FileSource) GetConversationId() uint64 {
@@ -685,7 +685,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -697,7 +697,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -710,7 +710,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SendResponse) GetSeq() uint64 {
@@ -747,7 +747,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -759,7 +759,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -772,7 +772,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Reply) GetSeq() uint64 {
@@ -814,7 +814,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -826,7 +826,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -839,7 +839,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ForwardRequest) GetConversationId() uint64 {
@@ -893,7 +893,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -905,7 +905,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -918,7 +918,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ForwardResponse) GetSeqs() []uint64 {
@@ -938,7 +938,7 @@ type ReadForForwardRequest struct {
 
 func (x *ReadForForwardRequest) Reset() {
 	*x = ReadForForwardRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +950,7 @@ func (x *ReadForForwardRequest) String() string {
 func (*ReadForForwardRequest) ProtoMessage() {}
 
 func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +963,7 @@ func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardRequest.ProtoReflect.Descriptor instead.
 func (*ReadForForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReadForForwardRequest) GetConversationId() uint64 {
@@ -989,7 +989,7 @@ type ReadForForwardResponse struct {
 
 func (x *ReadForForwardResponse) Reset() {
 	*x = ReadForForwardResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1001,7 +1001,7 @@ func (x *ReadForForwardResponse) String() string {
 func (*ReadForForwardResponse) ProtoMessage() {}
 
 func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1014,7 +1014,7 @@ func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardResponse.ProtoReflect.Descriptor instead.
 func (*ReadForForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReadForForwardResponse) GetMessages() []*ForwardedMessage {
@@ -1037,7 +1037,7 @@ type ForwardedMessage struct {
 
 func (x *ForwardedMessage) Reset() {
 	*x = ForwardedMessage{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1049,7 @@ func (x *ForwardedMessage) String() string {
 func (*ForwardedMessage) ProtoMessage() {}
 
 func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1062,7 @@ func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedMessage.ProtoReflect.Descriptor instead.
 func (*ForwardedMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ForwardedMessage) GetConversationId() uint64 {
@@ -1110,7 +1110,7 @@ type IsProtectedRequest struct {
 
 func (x *IsProtectedRequest) Reset() {
 	*x = IsProtectedRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1122,7 +1122,7 @@ func (x *IsProtectedRequest) String() string {
 func (*IsProtectedRequest) ProtoMessage() {}
 
 func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1135,7 +1135,7 @@ func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedRequest.ProtoReflect.Descriptor instead.
 func (*IsProtectedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *IsProtectedRequest) GetConversationId() uint64 {
@@ -1162,7 +1162,7 @@ type IsProtectedResponse struct {
 
 func (x *IsProtectedResponse) Reset() {
 	*x = IsProtectedResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1174,7 @@ func (x *IsProtectedResponse) String() string {
 func (*IsProtectedResponse) ProtoMessage() {}
 
 func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1187,7 @@ func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedResponse.ProtoReflect.Descriptor instead.
 func (*IsProtectedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *IsProtectedResponse) GetYes() bool {
@@ -1213,7 +1213,7 @@ type MayAttributeRequest struct {
 
 func (x *MayAttributeRequest) Reset() {
 	*x = MayAttributeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1225,7 +1225,7 @@ func (x *MayAttributeRequest) String() string {
 func (*MayAttributeRequest) ProtoMessage() {}
 
 func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1238,7 +1238,7 @@ func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeRequest.ProtoReflect.Descriptor instead.
 func (*MayAttributeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MayAttributeRequest) GetUserId() string {
@@ -1257,7 +1257,7 @@ type MayAttributeResponse struct {
 
 func (x *MayAttributeResponse) Reset() {
 	*x = MayAttributeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1269,7 @@ func (x *MayAttributeResponse) String() string {
 func (*MayAttributeResponse) ProtoMessage() {}
 
 func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1282,7 @@ func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeResponse.ProtoReflect.Descriptor instead.
 func (*MayAttributeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MayAttributeResponse) GetYes() bool {
@@ -1302,7 +1302,7 @@ type RecordCopiesRequest struct {
 
 func (x *RecordCopiesRequest) Reset() {
 	*x = RecordCopiesRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1314,7 +1314,7 @@ func (x *RecordCopiesRequest) String() string {
 func (*RecordCopiesRequest) ProtoMessage() {}
 
 func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1327,7 +1327,7 @@ func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RecordCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RecordCopiesRequest) GetSeqs() []uint64 {
@@ -1352,7 +1352,7 @@ type RecordCopiesResponse struct {
 
 func (x *RecordCopiesResponse) Reset() {
 	*x = RecordCopiesResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1364,7 +1364,7 @@ func (x *RecordCopiesResponse) String() string {
 func (*RecordCopiesResponse) ProtoMessage() {}
 
 func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1377,7 +1377,7 @@ func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RecordCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
 type RevokeCopiesRequest struct {
@@ -1390,7 +1390,7 @@ type RevokeCopiesRequest struct {
 
 func (x *RevokeCopiesRequest) Reset() {
 	*x = RevokeCopiesRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1402,7 @@ func (x *RevokeCopiesRequest) String() string {
 func (*RevokeCopiesRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1415,7 @@ func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RevokeCopiesRequest) GetSeqs() []uint64 {
@@ -1440,7 +1440,7 @@ type RevokeCopiesResponse struct {
 
 func (x *RevokeCopiesResponse) Reset() {
 	*x = RevokeCopiesResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1452,7 +1452,7 @@ func (x *RevokeCopiesResponse) String() string {
 func (*RevokeCopiesResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1465,7 +1465,7 @@ func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
 type RevokeCopiesPageRequest struct {
@@ -1478,7 +1478,7 @@ type RevokeCopiesPageRequest struct {
 
 func (x *RevokeCopiesPageRequest) Reset() {
 	*x = RevokeCopiesPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1490,7 +1490,7 @@ func (x *RevokeCopiesPageRequest) String() string {
 func (*RevokeCopiesPageRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1503,7 +1503,7 @@ func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RevokeCopiesPageRequest) GetFrom() uint64 {
@@ -1528,7 +1528,7 @@ type RevokeCopiesPageResponse struct {
 
 func (x *RevokeCopiesPageResponse) Reset() {
 	*x = RevokeCopiesPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +1540,7 @@ func (x *RevokeCopiesPageResponse) String() string {
 func (*RevokeCopiesPageResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +1553,7 @@ func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{22}
 }
 
 type EraseCopiesPageRequest struct {
@@ -1567,7 +1567,7 @@ type EraseCopiesPageRequest struct {
 
 func (x *EraseCopiesPageRequest) Reset() {
 	*x = EraseCopiesPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1579,7 +1579,7 @@ func (x *EraseCopiesPageRequest) String() string {
 func (*EraseCopiesPageRequest) ProtoMessage() {}
 
 func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1592,7 +1592,7 @@ func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EraseCopiesPageRequest) GetMember() uint32 {
@@ -1624,7 +1624,7 @@ type EraseCopiesPageResponse struct {
 
 func (x *EraseCopiesPageResponse) Reset() {
 	*x = EraseCopiesPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1636,7 @@ func (x *EraseCopiesPageResponse) String() string {
 func (*EraseCopiesPageResponse) ProtoMessage() {}
 
 func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1649,7 @@ func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 type EditRequest struct {
@@ -1668,7 +1668,7 @@ type EditRequest struct {
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1680,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1693,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -1740,7 +1740,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1752,7 +1752,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1765,7 +1765,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -1791,7 +1791,7 @@ type RevokeRequest struct {
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1803,7 +1803,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1816,7 +1816,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -1864,7 +1864,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +1876,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +1889,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -1907,7 +1907,7 @@ type MessageLimitsRequest struct {
 
 func (x *MessageLimitsRequest) Reset() {
 	*x = MessageLimitsRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +1919,7 @@ func (x *MessageLimitsRequest) String() string {
 func (*MessageLimitsRequest) ProtoMessage() {}
 
 func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +1932,7 @@ func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
 func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 // MessageLimitsResponse contains time limits in milliseconds, measured from when a message is sent. Zero
@@ -1952,7 +1952,7 @@ type MessageLimitsResponse struct {
 
 func (x *MessageLimitsResponse) Reset() {
 	*x = MessageLimitsResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1964,7 +1964,7 @@ func (x *MessageLimitsResponse) String() string {
 func (*MessageLimitsResponse) ProtoMessage() {}
 
 func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1977,7 +1977,7 @@ func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
 func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MessageLimitsResponse) GetEditMs() int64 {
@@ -2040,7 +2040,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2052,7 +2052,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2065,7 +2065,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -2097,7 +2097,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2109,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2122,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 type ClearHistoryRequest struct {
@@ -2141,7 +2141,7 @@ type ClearHistoryRequest struct {
 
 func (x *ClearHistoryRequest) Reset() {
 	*x = ClearHistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2153,7 @@ func (x *ClearHistoryRequest) String() string {
 func (*ClearHistoryRequest) ProtoMessage() {}
 
 func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2166,7 @@ func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ClearHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ClearHistoryRequest) GetConversationId() uint64 {
@@ -2205,7 +2205,7 @@ type ClearHistoryResponse struct {
 
 func (x *ClearHistoryResponse) Reset() {
 	*x = ClearHistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2217,7 +2217,7 @@ func (x *ClearHistoryResponse) String() string {
 func (*ClearHistoryResponse) ProtoMessage() {}
 
 func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2230,7 +2230,7 @@ func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ClearHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 type EraseClearedPageRequest struct {
@@ -2243,7 +2243,7 @@ type EraseClearedPageRequest struct {
 
 func (x *EraseClearedPageRequest) Reset() {
 	*x = EraseClearedPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2255,7 +2255,7 @@ func (x *EraseClearedPageRequest) String() string {
 func (*EraseClearedPageRequest) ProtoMessage() {}
 
 func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2268,7 +2268,7 @@ func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *EraseClearedPageRequest) GetAfter() uint64 {
@@ -2293,7 +2293,7 @@ type EraseClearedPageResponse struct {
 
 func (x *EraseClearedPageResponse) Reset() {
 	*x = EraseClearedPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2305,7 +2305,7 @@ func (x *EraseClearedPageResponse) String() string {
 func (*EraseClearedPageResponse) ProtoMessage() {}
 
 func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2318,7 +2318,7 @@ func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 // HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
@@ -2342,7 +2342,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2354,7 +2354,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2367,7 +2367,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -2486,7 +2486,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2498,7 +2498,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2511,7 +2511,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -2576,7 +2576,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2588,7 +2588,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2601,7 +2601,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -2905,7 +2905,7 @@ type CallRecord struct {
 
 func (x *CallRecord) Reset() {
 	*x = CallRecord{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +2917,7 @@ func (x *CallRecord) String() string {
 func (*CallRecord) ProtoMessage() {}
 
 func (x *CallRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +2930,7 @@ func (x *CallRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRecord.ProtoReflect.Descriptor instead.
 func (*CallRecord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CallRecord) GetCallId() uint64 {
@@ -2985,7 +2985,7 @@ type Invoice struct {
 
 func (x *Invoice) Reset() {
 	*x = Invoice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2997,7 +2997,7 @@ func (x *Invoice) String() string {
 func (*Invoice) ProtoMessage() {}
 
 func (x *Invoice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3010,7 +3010,7 @@ func (x *Invoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invoice.ProtoReflect.Descriptor instead.
 func (*Invoice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Invoice) GetBotId() string {
@@ -3129,7 +3129,7 @@ type LabeledPrice struct {
 
 func (x *LabeledPrice) Reset() {
 	*x = LabeledPrice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3141,7 +3141,7 @@ func (x *LabeledPrice) String() string {
 func (*LabeledPrice) ProtoMessage() {}
 
 func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3154,7 +3154,7 @@ func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabeledPrice.ProtoReflect.Descriptor instead.
 func (*LabeledPrice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LabeledPrice) GetLabel() string {
@@ -3184,7 +3184,7 @@ type PaymentReceipt struct {
 
 func (x *PaymentReceipt) Reset() {
 	*x = PaymentReceipt{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3196,7 +3196,7 @@ func (x *PaymentReceipt) String() string {
 func (*PaymentReceipt) ProtoMessage() {}
 
 func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3209,7 +3209,7 @@ func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentReceipt.ProtoReflect.Descriptor instead.
 func (*PaymentReceipt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PaymentReceipt) GetTitle() string {
@@ -3249,7 +3249,7 @@ type Encrypted struct {
 
 func (x *Encrypted) Reset() {
 	*x = Encrypted{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3261,7 +3261,7 @@ func (x *Encrypted) String() string {
 func (*Encrypted) ProtoMessage() {}
 
 func (x *Encrypted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3274,7 +3274,7 @@ func (x *Encrypted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
 func (*Encrypted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Encrypted) GetCiphertext() string {
@@ -3318,7 +3318,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3330,7 +3330,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3343,7 +3343,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Text) GetText() string {
@@ -3384,7 +3384,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3396,7 +3396,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3409,7 +3409,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TextEntity) GetType() string {
@@ -3453,7 +3453,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3465,7 +3465,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3478,7 +3478,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Media) GetRef() string {
@@ -3518,7 +3518,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3530,7 +3530,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3543,7 +3543,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -3615,7 +3615,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3627,7 +3627,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3640,7 +3640,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -3694,7 +3694,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3706,7 +3706,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3719,7 +3719,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -3790,7 +3790,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3802,7 +3802,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3815,7 +3815,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -3853,7 +3853,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3865,7 +3865,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3878,7 +3878,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Post) GetText() *Text {
@@ -3914,7 +3914,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3926,7 +3926,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3939,7 +3939,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -3969,7 +3969,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3981,7 +3981,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3994,7 +3994,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *File) GetMedia() *Media {
@@ -4044,7 +4044,7 @@ type AudioTags struct {
 
 func (x *AudioTags) Reset() {
 	*x = AudioTags{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4056,7 +4056,7 @@ func (x *AudioTags) String() string {
 func (*AudioTags) ProtoMessage() {}
 
 func (x *AudioTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4069,7 +4069,7 @@ func (x *AudioTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioTags.ProtoReflect.Descriptor instead.
 func (*AudioTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *AudioTags) GetTitle() string {
@@ -4106,7 +4106,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4118,7 +4118,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4131,7 +4131,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -4171,7 +4171,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4183,7 +4183,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4196,7 +4196,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Link) GetUrl() string {
@@ -4260,7 +4260,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4272,7 +4272,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4285,7 +4285,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -4328,7 +4328,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4340,7 +4340,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4353,7 +4353,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -4375,7 +4375,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4387,7 +4387,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4400,7 +4400,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Contact) GetName() string {
@@ -4438,7 +4438,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4450,7 +4450,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4463,7 +4463,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Custom) GetType() string {
@@ -4502,7 +4502,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4514,7 +4514,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4527,7 +4527,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -4583,7 +4583,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4595,7 +4595,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4608,7 +4608,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -4739,7 +4739,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4751,7 +4751,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4764,7 +4764,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Generated) GetProvider() string {
@@ -4827,7 +4827,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4839,7 +4839,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4852,7 +4852,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -4872,7 +4872,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4884,7 +4884,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4897,7 +4897,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -4925,7 +4925,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4937,7 +4937,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4950,7 +4950,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -4979,7 +4979,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4991,7 +4991,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5004,7 +5004,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -5034,7 +5034,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5046,7 +5046,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5059,7 +5059,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -5087,7 +5087,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5099,7 +5099,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[70]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5112,7 +5112,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -5136,7 +5136,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5148,7 +5148,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[71]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5161,7 +5161,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -5198,7 +5198,7 @@ type ExportMessagesResponse_Item struct {
 
 func (x *ExportMessagesResponse_Item) Reset() {
 	*x = ExportMessagesResponse_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5210,7 +5210,7 @@ func (x *ExportMessagesResponse_Item) String() string {
 func (*ExportMessagesResponse_Item) ProtoMessage() {}
 
 func (x *ExportMessagesResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[72]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5223,7 +5223,7 @@ func (x *ExportMessagesResponse_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportMessagesResponse_Item.ProtoReflect.Descriptor instead.
 func (*ExportMessagesResponse_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{1, 0}
 }
 
 func (x *ExportMessagesResponse_Item) GetSeq() uint64 {
@@ -5274,7 +5274,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5286,7 +5286,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[73]
+	mi := &file_actors_feature_messaging_messages_messages_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5299,7 +5299,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51, 0}
+	return file_actors_feature_messaging_messages_messages_proto_rawDescGZIP(), []int{51, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -5343,11 +5343,11 @@ func (*Album_Item_Image) isAlbum_Item_Type() {}
 
 func (*Album_Item_Video) isAlbum_Item_Type() {}
 
-var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_messages_messages_proto protoreflect.FileDescriptor
 
-const file_actors_feature_messages_messages_proto_rawDesc = "" +
+const file_actors_feature_messaging_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x82\x01\n" +
+	"0actors/feature/messaging/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x82\x01\n" +
 	"\x15ExportMessagesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x14\n" +
@@ -5781,20 +5781,20 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06Export\x12\x1e.kith.v1.ExportMessagesRequest\x1a\x1f.kith.v1.ExportMessagesResponse\" \x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_messages_messages_proto_rawDescOnce sync.Once
-	file_actors_feature_messages_messages_proto_rawDescData []byte
+	file_actors_feature_messaging_messages_messages_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_messages_messages_proto_rawDescData []byte
 )
 
-func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
-	file_actors_feature_messages_messages_proto_rawDescOnce.Do(func() {
-		file_actors_feature_messages_messages_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)))
+func file_actors_feature_messaging_messages_messages_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_messages_messages_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_messages_messages_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_messages_messages_proto_rawDesc), len(file_actors_feature_messaging_messages_messages_proto_rawDesc)))
 	})
-	return file_actors_feature_messages_messages_proto_rawDescData
+	return file_actors_feature_messaging_messages_messages_proto_rawDescData
 }
 
-var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
-var file_actors_feature_messages_messages_proto_goTypes = []any{
+var file_actors_feature_messaging_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_messaging_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
+var file_actors_feature_messaging_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                   // 0: kith.v1.Readers.Kind
 	(CallRecord_Outcome)(0),             // 1: kith.v1.CallRecord.Outcome
 	(Generated_Ending)(0),               // 2: kith.v1.Generated.Ending
@@ -5875,7 +5875,7 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*ReplyMarkup)(nil),                 // 77: kith.v1.ReplyMarkup
 	(*Event)(nil),                       // 78: kith.v1.Event
 }
-var file_actors_feature_messages_messages_proto_depIdxs = []int32{
+var file_actors_feature_messaging_messages_messages_proto_depIdxs = []int32{
 	75, // 0: kith.v1.ExportMessagesResponse.messages:type_name -> kith.v1.ExportMessagesResponse.Item
 	42, // 1: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	10, // 2: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
@@ -5985,21 +5985,21 @@ var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	0,  // [0:68] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_messages_messages_proto_init() }
-func file_actors_feature_messages_messages_proto_init() {
-	if File_actors_feature_messages_messages_proto != nil {
+func init() { file_actors_feature_messaging_messages_messages_proto_init() }
+func file_actors_feature_messaging_messages_messages_proto_init() {
+	if File_actors_feature_messaging_messages_messages_proto != nil {
 		return
 	}
 	file_actors_conversation_markup_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messages_messages_proto_msgTypes[37].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[37].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[39].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[39].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -6019,7 +6019,7 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_PaymentReceipt)(nil),
 		(*Content_Call)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[73].OneofWrappers = []any{
+	file_actors_feature_messaging_messages_messages_proto_msgTypes[73].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -6027,18 +6027,18 @@ func file_actors_feature_messages_messages_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_messages_messages_proto_rawDesc), len(file_actors_feature_messaging_messages_messages_proto_rawDesc)),
 			NumEnums:      3,
 			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_messages_messages_proto_goTypes,
-		DependencyIndexes: file_actors_feature_messages_messages_proto_depIdxs,
-		EnumInfos:         file_actors_feature_messages_messages_proto_enumTypes,
-		MessageInfos:      file_actors_feature_messages_messages_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_messages_messages_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_messages_messages_proto_depIdxs,
+		EnumInfos:         file_actors_feature_messaging_messages_messages_proto_enumTypes,
+		MessageInfos:      file_actors_feature_messaging_messages_messages_proto_msgTypes,
 	}.Build()
-	File_actors_feature_messages_messages_proto = out.File
-	file_actors_feature_messages_messages_proto_goTypes = nil
-	file_actors_feature_messages_messages_proto_depIdxs = nil
+	File_actors_feature_messaging_messages_messages_proto = out.File
+	file_actors_feature_messaging_messages_messages_proto_goTypes = nil
+	file_actors_feature_messaging_messages_messages_proto_depIdxs = nil
 }

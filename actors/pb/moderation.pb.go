@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/groups/moderation.proto
+// source: actors/feature/chats/groups/moderation.proto
 
 package pb
 
@@ -34,7 +34,7 @@ type CreateCustomRoleRequest struct {
 
 func (x *CreateCustomRoleRequest) Reset() {
 	*x = CreateCustomRoleRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -46,7 +46,7 @@ func (x *CreateCustomRoleRequest) String() string {
 func (*CreateCustomRoleRequest) ProtoMessage() {}
 
 func (x *CreateCustomRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -59,7 +59,7 @@ func (x *CreateCustomRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateCustomRoleRequest.ProtoReflect.Descriptor instead.
 func (*CreateCustomRoleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CreateCustomRoleRequest) GetConversationId() uint64 {
@@ -106,7 +106,7 @@ type CreateCustomRoleResponse struct {
 
 func (x *CreateCustomRoleResponse) Reset() {
 	*x = CreateCustomRoleResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -118,7 +118,7 @@ func (x *CreateCustomRoleResponse) String() string {
 func (*CreateCustomRoleResponse) ProtoMessage() {}
 
 func (x *CreateCustomRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -131,7 +131,7 @@ func (x *CreateCustomRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateCustomRoleResponse.ProtoReflect.Descriptor instead.
 func (*CreateCustomRoleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *CreateCustomRoleResponse) GetRoleId() uint32 {
@@ -156,7 +156,7 @@ type ChangeCustomRoleRequest struct {
 
 func (x *ChangeCustomRoleRequest) Reset() {
 	*x = ChangeCustomRoleRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -168,7 +168,7 @@ func (x *ChangeCustomRoleRequest) String() string {
 func (*ChangeCustomRoleRequest) ProtoMessage() {}
 
 func (x *ChangeCustomRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -181,7 +181,7 @@ func (x *ChangeCustomRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeCustomRoleRequest.ProtoReflect.Descriptor instead.
 func (*ChangeCustomRoleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ChangeCustomRoleRequest) GetConversationId() uint64 {
@@ -234,7 +234,7 @@ type ChangeCustomRoleResponse struct {
 
 func (x *ChangeCustomRoleResponse) Reset() {
 	*x = ChangeCustomRoleResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -246,7 +246,7 @@ func (x *ChangeCustomRoleResponse) String() string {
 func (*ChangeCustomRoleResponse) ProtoMessage() {}
 
 func (x *ChangeCustomRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -259,7 +259,7 @@ func (x *ChangeCustomRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeCustomRoleResponse.ProtoReflect.Descriptor instead.
 func (*ChangeCustomRoleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{3}
 }
 
 type DeleteCustomRoleRequest struct {
@@ -273,7 +273,7 @@ type DeleteCustomRoleRequest struct {
 
 func (x *DeleteCustomRoleRequest) Reset() {
 	*x = DeleteCustomRoleRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -285,7 +285,7 @@ func (x *DeleteCustomRoleRequest) String() string {
 func (*DeleteCustomRoleRequest) ProtoMessage() {}
 
 func (x *DeleteCustomRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -298,7 +298,7 @@ func (x *DeleteCustomRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCustomRoleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteCustomRoleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DeleteCustomRoleRequest) GetConversationId() uint64 {
@@ -330,7 +330,7 @@ type DeleteCustomRoleResponse struct {
 
 func (x *DeleteCustomRoleResponse) Reset() {
 	*x = DeleteCustomRoleResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -342,7 +342,7 @@ func (x *DeleteCustomRoleResponse) String() string {
 func (*DeleteCustomRoleResponse) ProtoMessage() {}
 
 func (x *DeleteCustomRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -355,7 +355,7 @@ func (x *DeleteCustomRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCustomRoleResponse.ProtoReflect.Descriptor instead.
 func (*DeleteCustomRoleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{5}
 }
 
 type AssignRolesRequest struct {
@@ -372,7 +372,7 @@ type AssignRolesRequest struct {
 
 func (x *AssignRolesRequest) Reset() {
 	*x = AssignRolesRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -384,7 +384,7 @@ func (x *AssignRolesRequest) String() string {
 func (*AssignRolesRequest) ProtoMessage() {}
 
 func (x *AssignRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -397,7 +397,7 @@ func (x *AssignRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignRolesRequest.ProtoReflect.Descriptor instead.
 func (*AssignRolesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AssignRolesRequest) GetConversationId() uint64 {
@@ -443,7 +443,7 @@ type AssignRolesResponse struct {
 
 func (x *AssignRolesResponse) Reset() {
 	*x = AssignRolesResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -455,7 +455,7 @@ func (x *AssignRolesResponse) String() string {
 func (*AssignRolesResponse) ProtoMessage() {}
 
 func (x *AssignRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -468,7 +468,7 @@ func (x *AssignRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignRolesResponse.ProtoReflect.Descriptor instead.
 func (*AssignRolesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{7}
 }
 
 type SetMemberTitleRequest struct {
@@ -483,7 +483,7 @@ type SetMemberTitleRequest struct {
 
 func (x *SetMemberTitleRequest) Reset() {
 	*x = SetMemberTitleRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -495,7 +495,7 @@ func (x *SetMemberTitleRequest) String() string {
 func (*SetMemberTitleRequest) ProtoMessage() {}
 
 func (x *SetMemberTitleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -508,7 +508,7 @@ func (x *SetMemberTitleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMemberTitleRequest.ProtoReflect.Descriptor instead.
 func (*SetMemberTitleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetMemberTitleRequest) GetConversationId() uint64 {
@@ -547,7 +547,7 @@ type SetMemberTitleResponse struct {
 
 func (x *SetMemberTitleResponse) Reset() {
 	*x = SetMemberTitleResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -559,7 +559,7 @@ func (x *SetMemberTitleResponse) String() string {
 func (*SetMemberTitleResponse) ProtoMessage() {}
 
 func (x *SetMemberTitleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -572,7 +572,7 @@ func (x *SetMemberTitleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMemberTitleResponse.ProtoReflect.Descriptor instead.
 func (*SetMemberTitleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{9}
 }
 
 // RestrictMemberRequest replaces a member's restriction. To mute a member, deny all rights from SEND to
@@ -592,7 +592,7 @@ type RestrictMemberRequest struct {
 
 func (x *RestrictMemberRequest) Reset() {
 	*x = RestrictMemberRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -604,7 +604,7 @@ func (x *RestrictMemberRequest) String() string {
 func (*RestrictMemberRequest) ProtoMessage() {}
 
 func (x *RestrictMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -617,7 +617,7 @@ func (x *RestrictMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictMemberRequest.ProtoReflect.Descriptor instead.
 func (*RestrictMemberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RestrictMemberRequest) GetConversationId() uint64 {
@@ -663,7 +663,7 @@ type RestrictMemberResponse struct {
 
 func (x *RestrictMemberResponse) Reset() {
 	*x = RestrictMemberResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +675,7 @@ func (x *RestrictMemberResponse) String() string {
 func (*RestrictMemberResponse) ProtoMessage() {}
 
 func (x *RestrictMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +688,7 @@ func (x *RestrictMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictMemberResponse.ProtoReflect.Descriptor instead.
 func (*RestrictMemberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{11}
 }
 
 type SanctionEndsRequest struct {
@@ -700,7 +700,7 @@ type SanctionEndsRequest struct {
 
 func (x *SanctionEndsRequest) Reset() {
 	*x = SanctionEndsRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +712,7 @@ func (x *SanctionEndsRequest) String() string {
 func (*SanctionEndsRequest) ProtoMessage() {}
 
 func (x *SanctionEndsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +725,7 @@ func (x *SanctionEndsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SanctionEndsRequest.ProtoReflect.Descriptor instead.
 func (*SanctionEndsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SanctionEndsRequest) GetUser() uint64 {
@@ -743,7 +743,7 @@ type SanctionEndsResponse struct {
 
 func (x *SanctionEndsResponse) Reset() {
 	*x = SanctionEndsResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -755,7 +755,7 @@ func (x *SanctionEndsResponse) String() string {
 func (*SanctionEndsResponse) ProtoMessage() {}
 
 func (x *SanctionEndsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -768,7 +768,7 @@ func (x *SanctionEndsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SanctionEndsResponse.ProtoReflect.Descriptor instead.
 func (*SanctionEndsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{13}
 }
 
 type MemberStatusesRequest struct {
@@ -781,7 +781,7 @@ type MemberStatusesRequest struct {
 
 func (x *MemberStatusesRequest) Reset() {
 	*x = MemberStatusesRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -793,7 +793,7 @@ func (x *MemberStatusesRequest) String() string {
 func (*MemberStatusesRequest) ProtoMessage() {}
 
 func (x *MemberStatusesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -806,7 +806,7 @@ func (x *MemberStatusesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberStatusesRequest.ProtoReflect.Descriptor instead.
 func (*MemberStatusesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MemberStatusesRequest) GetConversationId() uint64 {
@@ -833,7 +833,7 @@ type MemberStatusesResponse struct {
 
 func (x *MemberStatusesResponse) Reset() {
 	*x = MemberStatusesResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -845,7 +845,7 @@ func (x *MemberStatusesResponse) String() string {
 func (*MemberStatusesResponse) ProtoMessage() {}
 
 func (x *MemberStatusesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -858,7 +858,7 @@ func (x *MemberStatusesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberStatusesResponse.ProtoReflect.Descriptor instead.
 func (*MemberStatusesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MemberStatusesResponse) GetStatuses() []*MemberStatus {
@@ -891,7 +891,7 @@ type MemberStatus struct {
 
 func (x *MemberStatus) Reset() {
 	*x = MemberStatus{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -903,7 +903,7 @@ func (x *MemberStatus) String() string {
 func (*MemberStatus) ProtoMessage() {}
 
 func (x *MemberStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -916,7 +916,7 @@ func (x *MemberStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberStatus.ProtoReflect.Descriptor instead.
 func (*MemberStatus) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MemberStatus) GetUser() uint64 {
@@ -980,7 +980,7 @@ type MemberAttribute struct {
 
 func (x *MemberAttribute) Reset() {
 	*x = MemberAttribute{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +992,7 @@ func (x *MemberAttribute) String() string {
 func (*MemberAttribute) ProtoMessage() {}
 
 func (x *MemberAttribute) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1005,7 @@ func (x *MemberAttribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberAttribute.ProtoReflect.Descriptor instead.
 func (*MemberAttribute) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MemberAttribute) GetKey() string {
@@ -1034,7 +1034,7 @@ type SetMemberAttributesRequest struct {
 
 func (x *SetMemberAttributesRequest) Reset() {
 	*x = SetMemberAttributesRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1046,7 +1046,7 @@ func (x *SetMemberAttributesRequest) String() string {
 func (*SetMemberAttributesRequest) ProtoMessage() {}
 
 func (x *SetMemberAttributesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1059,7 @@ func (x *SetMemberAttributesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMemberAttributesRequest.ProtoReflect.Descriptor instead.
 func (*SetMemberAttributesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetMemberAttributesRequest) GetConversationId() uint64 {
@@ -1098,7 +1098,7 @@ type SetMemberAttributesResponse struct {
 
 func (x *SetMemberAttributesResponse) Reset() {
 	*x = SetMemberAttributesResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1110,7 +1110,7 @@ func (x *SetMemberAttributesResponse) String() string {
 func (*SetMemberAttributesResponse) ProtoMessage() {}
 
 func (x *SetMemberAttributesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1123,7 +1123,7 @@ func (x *SetMemberAttributesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMemberAttributesResponse.ProtoReflect.Descriptor instead.
 func (*SetMemberAttributesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{19}
 }
 
 type AskToJoinRequest struct {
@@ -1138,7 +1138,7 @@ type AskToJoinRequest struct {
 
 func (x *AskToJoinRequest) Reset() {
 	*x = AskToJoinRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1150,7 +1150,7 @@ func (x *AskToJoinRequest) String() string {
 func (*AskToJoinRequest) ProtoMessage() {}
 
 func (x *AskToJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1163,7 +1163,7 @@ func (x *AskToJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskToJoinRequest.ProtoReflect.Descriptor instead.
 func (*AskToJoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AskToJoinRequest) GetConversationId() uint64 {
@@ -1202,7 +1202,7 @@ type AskToJoinResponse struct {
 
 func (x *AskToJoinResponse) Reset() {
 	*x = AskToJoinResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1214,7 @@ func (x *AskToJoinResponse) String() string {
 func (*AskToJoinResponse) ProtoMessage() {}
 
 func (x *AskToJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1227,7 @@ func (x *AskToJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskToJoinResponse.ProtoReflect.Descriptor instead.
 func (*AskToJoinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{21}
 }
 
 type WithdrawJoinRequestRequest struct {
@@ -1240,7 +1240,7 @@ type WithdrawJoinRequestRequest struct {
 
 func (x *WithdrawJoinRequestRequest) Reset() {
 	*x = WithdrawJoinRequestRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1252,7 +1252,7 @@ func (x *WithdrawJoinRequestRequest) String() string {
 func (*WithdrawJoinRequestRequest) ProtoMessage() {}
 
 func (x *WithdrawJoinRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1265,7 +1265,7 @@ func (x *WithdrawJoinRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawJoinRequestRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawJoinRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WithdrawJoinRequestRequest) GetConversationId() uint64 {
@@ -1290,7 +1290,7 @@ type WithdrawJoinRequestResponse struct {
 
 func (x *WithdrawJoinRequestResponse) Reset() {
 	*x = WithdrawJoinRequestResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1302,7 +1302,7 @@ func (x *WithdrawJoinRequestResponse) String() string {
 func (*WithdrawJoinRequestResponse) ProtoMessage() {}
 
 func (x *WithdrawJoinRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1315,7 +1315,7 @@ func (x *WithdrawJoinRequestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawJoinRequestResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawJoinRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{23}
 }
 
 type ListJoinRequestsRequest struct {
@@ -1329,7 +1329,7 @@ type ListJoinRequestsRequest struct {
 
 func (x *ListJoinRequestsRequest) Reset() {
 	*x = ListJoinRequestsRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1341,7 @@ func (x *ListJoinRequestsRequest) String() string {
 func (*ListJoinRequestsRequest) ProtoMessage() {}
 
 func (x *ListJoinRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1354,7 @@ func (x *ListJoinRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJoinRequestsRequest.ProtoReflect.Descriptor instead.
 func (*ListJoinRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListJoinRequestsRequest) GetConversationId() uint64 {
@@ -1388,7 +1388,7 @@ type ListJoinRequestsResponse struct {
 
 func (x *ListJoinRequestsResponse) Reset() {
 	*x = ListJoinRequestsResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1400,7 @@ func (x *ListJoinRequestsResponse) String() string {
 func (*ListJoinRequestsResponse) ProtoMessage() {}
 
 func (x *ListJoinRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1413,7 @@ func (x *ListJoinRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJoinRequestsResponse.ProtoReflect.Descriptor instead.
 func (*ListJoinRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListJoinRequestsResponse) GetRequests() []*JoinRequestItem {
@@ -1442,7 +1442,7 @@ type JoinRequestItem struct {
 
 func (x *JoinRequestItem) Reset() {
 	*x = JoinRequestItem{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1454,7 @@ func (x *JoinRequestItem) String() string {
 func (*JoinRequestItem) ProtoMessage() {}
 
 func (x *JoinRequestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1467,7 @@ func (x *JoinRequestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequestItem.ProtoReflect.Descriptor instead.
 func (*JoinRequestItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JoinRequestItem) GetUserId() string {
@@ -1508,7 +1508,7 @@ type PendingJoinRequestRequest struct {
 
 func (x *PendingJoinRequestRequest) Reset() {
 	*x = PendingJoinRequestRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1520,7 +1520,7 @@ func (x *PendingJoinRequestRequest) String() string {
 func (*PendingJoinRequestRequest) ProtoMessage() {}
 
 func (x *PendingJoinRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1533,7 +1533,7 @@ func (x *PendingJoinRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingJoinRequestRequest.ProtoReflect.Descriptor instead.
 func (*PendingJoinRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PendingJoinRequestRequest) GetConversationId() uint64 {
@@ -1559,7 +1559,7 @@ type PendingJoinRequestResponse struct {
 
 func (x *PendingJoinRequestResponse) Reset() {
 	*x = PendingJoinRequestResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1571,7 @@ func (x *PendingJoinRequestResponse) String() string {
 func (*PendingJoinRequestResponse) ProtoMessage() {}
 
 func (x *PendingJoinRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1584,7 @@ func (x *PendingJoinRequestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingJoinRequestResponse.ProtoReflect.Descriptor instead.
 func (*PendingJoinRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PendingJoinRequestResponse) GetLink() *InviteLinkItem {
@@ -1606,7 +1606,7 @@ type DecideJoinRequestRequest struct {
 
 func (x *DecideJoinRequestRequest) Reset() {
 	*x = DecideJoinRequestRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1618,7 +1618,7 @@ func (x *DecideJoinRequestRequest) String() string {
 func (*DecideJoinRequestRequest) ProtoMessage() {}
 
 func (x *DecideJoinRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1631,7 +1631,7 @@ func (x *DecideJoinRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideJoinRequestRequest.ProtoReflect.Descriptor instead.
 func (*DecideJoinRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DecideJoinRequestRequest) GetConversationId() uint64 {
@@ -1670,7 +1670,7 @@ type DecideJoinRequestResponse struct {
 
 func (x *DecideJoinRequestResponse) Reset() {
 	*x = DecideJoinRequestResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1682,7 @@ func (x *DecideJoinRequestResponse) String() string {
 func (*DecideJoinRequestResponse) ProtoMessage() {}
 
 func (x *DecideJoinRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1695,7 @@ func (x *DecideJoinRequestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideJoinRequestResponse.ProtoReflect.Descriptor instead.
 func (*DecideJoinRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{30}
 }
 
 type OwnJoinRequestsRequest struct {
@@ -1706,7 +1706,7 @@ type OwnJoinRequestsRequest struct {
 
 func (x *OwnJoinRequestsRequest) Reset() {
 	*x = OwnJoinRequestsRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1718,7 @@ func (x *OwnJoinRequestsRequest) String() string {
 func (*OwnJoinRequestsRequest) ProtoMessage() {}
 
 func (x *OwnJoinRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1731,7 @@ func (x *OwnJoinRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnJoinRequestsRequest.ProtoReflect.Descriptor instead.
 func (*OwnJoinRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{31}
 }
 
 type OwnJoinRequestsResponse struct {
@@ -1743,7 +1743,7 @@ type OwnJoinRequestsResponse struct {
 
 func (x *OwnJoinRequestsResponse) Reset() {
 	*x = OwnJoinRequestsResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1755,7 +1755,7 @@ func (x *OwnJoinRequestsResponse) String() string {
 func (*OwnJoinRequestsResponse) ProtoMessage() {}
 
 func (x *OwnJoinRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1768,7 +1768,7 @@ func (x *OwnJoinRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnJoinRequestsResponse.ProtoReflect.Descriptor instead.
 func (*OwnJoinRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OwnJoinRequestsResponse) GetConversationIds() []uint64 {
@@ -1789,7 +1789,7 @@ type NoteJoinRequestRequest struct {
 
 func (x *NoteJoinRequestRequest) Reset() {
 	*x = NoteJoinRequestRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1801,7 +1801,7 @@ func (x *NoteJoinRequestRequest) String() string {
 func (*NoteJoinRequestRequest) ProtoMessage() {}
 
 func (x *NoteJoinRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1814,7 +1814,7 @@ func (x *NoteJoinRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteJoinRequestRequest.ProtoReflect.Descriptor instead.
 func (*NoteJoinRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *NoteJoinRequestRequest) GetConversationId() uint64 {
@@ -1846,7 +1846,7 @@ type NoteJoinRequestResponse struct {
 
 func (x *NoteJoinRequestResponse) Reset() {
 	*x = NoteJoinRequestResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1858,7 +1858,7 @@ func (x *NoteJoinRequestResponse) String() string {
 func (*NoteJoinRequestResponse) ProtoMessage() {}
 
 func (x *NoteJoinRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,7 +1871,7 @@ func (x *NoteJoinRequestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteJoinRequestResponse.ProtoReflect.Descriptor instead.
 func (*NoteJoinRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{34}
 }
 
 type EndJoinRequestsRequest struct {
@@ -1882,7 +1882,7 @@ type EndJoinRequestsRequest struct {
 
 func (x *EndJoinRequestsRequest) Reset() {
 	*x = EndJoinRequestsRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1894,7 +1894,7 @@ func (x *EndJoinRequestsRequest) String() string {
 func (*EndJoinRequestsRequest) ProtoMessage() {}
 
 func (x *EndJoinRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1907,7 +1907,7 @@ func (x *EndJoinRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndJoinRequestsRequest.ProtoReflect.Descriptor instead.
 func (*EndJoinRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{35}
 }
 
 type EndJoinRequestsResponse struct {
@@ -1918,7 +1918,7 @@ type EndJoinRequestsResponse struct {
 
 func (x *EndJoinRequestsResponse) Reset() {
 	*x = EndJoinRequestsResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +1930,7 @@ func (x *EndJoinRequestsResponse) String() string {
 func (*EndJoinRequestsResponse) ProtoMessage() {}
 
 func (x *EndJoinRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +1943,7 @@ func (x *EndJoinRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndJoinRequestsResponse.ProtoReflect.Descriptor instead.
 func (*EndJoinRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{36}
 }
 
 type CreateInviteLinkRequest struct {
@@ -1960,7 +1960,7 @@ type CreateInviteLinkRequest struct {
 
 func (x *CreateInviteLinkRequest) Reset() {
 	*x = CreateInviteLinkRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1972,7 +1972,7 @@ func (x *CreateInviteLinkRequest) String() string {
 func (*CreateInviteLinkRequest) ProtoMessage() {}
 
 func (x *CreateInviteLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +1985,7 @@ func (x *CreateInviteLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateInviteLinkRequest.ProtoReflect.Descriptor instead.
 func (*CreateInviteLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CreateInviteLinkRequest) GetConversationId() uint64 {
@@ -2039,7 +2039,7 @@ type CreateInviteLinkResponse struct {
 
 func (x *CreateInviteLinkResponse) Reset() {
 	*x = CreateInviteLinkResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2051,7 +2051,7 @@ func (x *CreateInviteLinkResponse) String() string {
 func (*CreateInviteLinkResponse) ProtoMessage() {}
 
 func (x *CreateInviteLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2064,7 +2064,7 @@ func (x *CreateInviteLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateInviteLinkResponse.ProtoReflect.Descriptor instead.
 func (*CreateInviteLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CreateInviteLinkResponse) GetLink() *InviteLinkItem {
@@ -2085,7 +2085,7 @@ type ListInviteLinksRequest struct {
 
 func (x *ListInviteLinksRequest) Reset() {
 	*x = ListInviteLinksRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2097,7 +2097,7 @@ func (x *ListInviteLinksRequest) String() string {
 func (*ListInviteLinksRequest) ProtoMessage() {}
 
 func (x *ListInviteLinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2110,7 +2110,7 @@ func (x *ListInviteLinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInviteLinksRequest.ProtoReflect.Descriptor instead.
 func (*ListInviteLinksRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListInviteLinksRequest) GetConversationId() uint64 {
@@ -2144,7 +2144,7 @@ type ListInviteLinksResponse struct {
 
 func (x *ListInviteLinksResponse) Reset() {
 	*x = ListInviteLinksResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2156,7 @@ func (x *ListInviteLinksResponse) String() string {
 func (*ListInviteLinksResponse) ProtoMessage() {}
 
 func (x *ListInviteLinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2169,7 @@ func (x *ListInviteLinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInviteLinksResponse.ProtoReflect.Descriptor instead.
 func (*ListInviteLinksResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListInviteLinksResponse) GetLinks() []*InviteLinkItem {
@@ -2205,7 +2205,7 @@ type InviteLinkItem struct {
 
 func (x *InviteLinkItem) Reset() {
 	*x = InviteLinkItem{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[41]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2217,7 +2217,7 @@ func (x *InviteLinkItem) String() string {
 func (*InviteLinkItem) ProtoMessage() {}
 
 func (x *InviteLinkItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[41]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2230,7 +2230,7 @@ func (x *InviteLinkItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteLinkItem.ProtoReflect.Descriptor instead.
 func (*InviteLinkItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *InviteLinkItem) GetLinkId() uint32 {
@@ -2307,7 +2307,7 @@ type RevokeInviteLinkRequest struct {
 
 func (x *RevokeInviteLinkRequest) Reset() {
 	*x = RevokeInviteLinkRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[42]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2319,7 +2319,7 @@ func (x *RevokeInviteLinkRequest) String() string {
 func (*RevokeInviteLinkRequest) ProtoMessage() {}
 
 func (x *RevokeInviteLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[42]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2332,7 +2332,7 @@ func (x *RevokeInviteLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeInviteLinkRequest.ProtoReflect.Descriptor instead.
 func (*RevokeInviteLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RevokeInviteLinkRequest) GetConversationId() uint64 {
@@ -2364,7 +2364,7 @@ type RevokeInviteLinkResponse struct {
 
 func (x *RevokeInviteLinkResponse) Reset() {
 	*x = RevokeInviteLinkResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[43]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2376,7 +2376,7 @@ func (x *RevokeInviteLinkResponse) String() string {
 func (*RevokeInviteLinkResponse) ProtoMessage() {}
 
 func (x *RevokeInviteLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[43]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2389,7 +2389,7 @@ func (x *RevokeInviteLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeInviteLinkResponse.ProtoReflect.Descriptor instead.
 func (*RevokeInviteLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{43}
 }
 
 type AdminLogRequest struct {
@@ -2405,7 +2405,7 @@ type AdminLogRequest struct {
 
 func (x *AdminLogRequest) Reset() {
 	*x = AdminLogRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[44]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2417,7 @@ func (x *AdminLogRequest) String() string {
 func (*AdminLogRequest) ProtoMessage() {}
 
 func (x *AdminLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[44]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2430,7 @@ func (x *AdminLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminLogRequest.ProtoReflect.Descriptor instead.
 func (*AdminLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AdminLogRequest) GetConversationId() uint64 {
@@ -2478,7 +2478,7 @@ type AdminLogResponse struct {
 
 func (x *AdminLogResponse) Reset() {
 	*x = AdminLogResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[45]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2490,7 +2490,7 @@ func (x *AdminLogResponse) String() string {
 func (*AdminLogResponse) ProtoMessage() {}
 
 func (x *AdminLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[45]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2503,7 +2503,7 @@ func (x *AdminLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminLogResponse.ProtoReflect.Descriptor instead.
 func (*AdminLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AdminLogResponse) GetActs() []*AdminLogEntry {
@@ -2528,7 +2528,7 @@ type PurgeAdminLogRequest struct {
 
 func (x *PurgeAdminLogRequest) Reset() {
 	*x = PurgeAdminLogRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[46]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2540,7 +2540,7 @@ func (x *PurgeAdminLogRequest) String() string {
 func (*PurgeAdminLogRequest) ProtoMessage() {}
 
 func (x *PurgeAdminLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[46]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2553,7 +2553,7 @@ func (x *PurgeAdminLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeAdminLogRequest.ProtoReflect.Descriptor instead.
 func (*PurgeAdminLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{46}
 }
 
 type PurgeAdminLogResponse struct {
@@ -2564,7 +2564,7 @@ type PurgeAdminLogResponse struct {
 
 func (x *PurgeAdminLogResponse) Reset() {
 	*x = PurgeAdminLogResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[47]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2576,7 +2576,7 @@ func (x *PurgeAdminLogResponse) String() string {
 func (*PurgeAdminLogResponse) ProtoMessage() {}
 
 func (x *PurgeAdminLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[47]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2589,7 +2589,7 @@ func (x *PurgeAdminLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeAdminLogResponse.ProtoReflect.Descriptor instead.
 func (*PurgeAdminLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{47}
 }
 
 // CustomRolesChanged is sent to members when a custom role is created, changed or deleted. Call Groups.Get
@@ -2602,7 +2602,7 @@ type CustomRolesChanged struct {
 
 func (x *CustomRolesChanged) Reset() {
 	*x = CustomRolesChanged{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[48]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2614,7 @@ func (x *CustomRolesChanged) String() string {
 func (*CustomRolesChanged) ProtoMessage() {}
 
 func (x *CustomRolesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[48]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2627,7 @@ func (x *CustomRolesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CustomRolesChanged.ProtoReflect.Descriptor instead.
 func (*CustomRolesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{48}
 }
 
 // OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
@@ -2641,7 +2641,7 @@ type OwnRightsChanged struct {
 
 func (x *OwnRightsChanged) Reset() {
 	*x = OwnRightsChanged{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[49]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2653,7 @@ func (x *OwnRightsChanged) String() string {
 func (*OwnRightsChanged) ProtoMessage() {}
 
 func (x *OwnRightsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[49]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2666,7 @@ func (x *OwnRightsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnRightsChanged.ProtoReflect.Descriptor instead.
 func (*OwnRightsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{49}
 }
 
 // JoinRequestsChanged is sent to members with the APPROVE right when a join request is created or closed.
@@ -2678,7 +2678,7 @@ type JoinRequestsChanged struct {
 
 func (x *JoinRequestsChanged) Reset() {
 	*x = JoinRequestsChanged{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[50]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2690,7 @@ func (x *JoinRequestsChanged) String() string {
 func (*JoinRequestsChanged) ProtoMessage() {}
 
 func (x *JoinRequestsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[50]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2703,7 @@ func (x *JoinRequestsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequestsChanged.ProtoReflect.Descriptor instead.
 func (*JoinRequestsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{50}
 }
 
 // JoinRequestEnded is sent to a user when their join request is approved, declined or withdrawn. On
@@ -2717,7 +2717,7 @@ type JoinRequestEnded struct {
 
 func (x *JoinRequestEnded) Reset() {
 	*x = JoinRequestEnded{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[51]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2729,7 +2729,7 @@ func (x *JoinRequestEnded) String() string {
 func (*JoinRequestEnded) ProtoMessage() {}
 
 func (x *JoinRequestEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[51]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2742,7 +2742,7 @@ func (x *JoinRequestEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequestEnded.ProtoReflect.Descriptor instead.
 func (*JoinRequestEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *JoinRequestEnded) GetConversationId() uint64 {
@@ -2762,7 +2762,7 @@ type MemberAttributes struct {
 
 func (x *MemberAttributes) Reset() {
 	*x = MemberAttributes{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[52]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2774,7 +2774,7 @@ func (x *MemberAttributes) String() string {
 func (*MemberAttributes) ProtoMessage() {}
 
 func (x *MemberAttributes) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[52]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2787,7 +2787,7 @@ func (x *MemberAttributes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberAttributes.ProtoReflect.Descriptor instead.
 func (*MemberAttributes) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MemberAttributes) GetAttributes() []*MemberAttribute {
@@ -2812,7 +2812,7 @@ type Applicant struct {
 
 func (x *Applicant) Reset() {
 	*x = Applicant{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[53]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2824,7 +2824,7 @@ func (x *Applicant) String() string {
 func (*Applicant) ProtoMessage() {}
 
 func (x *Applicant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[53]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2837,7 +2837,7 @@ func (x *Applicant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Applicant.ProtoReflect.Descriptor instead.
 func (*Applicant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Applicant) GetUserId() string {
@@ -2892,7 +2892,7 @@ type OwnJoinRequest struct {
 
 func (x *OwnJoinRequest) Reset() {
 	*x = OwnJoinRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[54]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2904,7 +2904,7 @@ func (x *OwnJoinRequest) String() string {
 func (*OwnJoinRequest) ProtoMessage() {}
 
 func (x *OwnJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[54]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2917,7 +2917,7 @@ func (x *OwnJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnJoinRequest.ProtoReflect.Descriptor instead.
 func (*OwnJoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *OwnJoinRequest) GetUntil() int64 {
@@ -2943,7 +2943,7 @@ type InviteLink struct {
 
 func (x *InviteLink) Reset() {
 	*x = InviteLink{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[55]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2955,7 +2955,7 @@ func (x *InviteLink) String() string {
 func (*InviteLink) ProtoMessage() {}
 
 func (x *InviteLink) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[55]
+	mi := &file_actors_feature_chats_groups_moderation_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2968,7 +2968,7 @@ func (x *InviteLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteLink.ProtoReflect.Descriptor instead.
 func (*InviteLink) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_chats_groups_moderation_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *InviteLink) GetName() string {
@@ -3020,11 +3020,11 @@ func (x *InviteLink) GetNeedsApproval() bool {
 	return false
 }
 
-var File_actors_feature_groups_moderation_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_groups_moderation_proto protoreflect.FileDescriptor
 
-const file_actors_feature_groups_moderation_proto_rawDesc = "" +
+const file_actors_feature_chats_groups_moderation_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/groups/moderation.proto\x12\akith.v1\x1a\x1factors/conversation/audit.proto\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\xd5\x01\n" +
+	",actors/feature/chats/groups/moderation.proto\x12\akith.v1\x1a\x1factors/conversation/audit.proto\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\xd5\x01\n" +
 	"\x17CreateCustomRoleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -3220,19 +3220,19 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\x0eneeds_approval\x18\a \x01(\bR\rneedsApproval:i\x9a\xb5\x18e\b\xdd\x02\x1a)to let people join with your invite links*\x1dconversations/<id>/membership0\x01@\x01J\x01\aR\x02idX\x01j\x02byr\x05untilB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_groups_moderation_proto_rawDescOnce sync.Once
-	file_actors_feature_groups_moderation_proto_rawDescData []byte
+	file_actors_feature_chats_groups_moderation_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_groups_moderation_proto_rawDescData []byte
 )
 
-func file_actors_feature_groups_moderation_proto_rawDescGZIP() []byte {
-	file_actors_feature_groups_moderation_proto_rawDescOnce.Do(func() {
-		file_actors_feature_groups_moderation_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_groups_moderation_proto_rawDesc), len(file_actors_feature_groups_moderation_proto_rawDesc)))
+func file_actors_feature_chats_groups_moderation_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_groups_moderation_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_groups_moderation_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_groups_moderation_proto_rawDesc), len(file_actors_feature_chats_groups_moderation_proto_rawDesc)))
 	})
-	return file_actors_feature_groups_moderation_proto_rawDescData
+	return file_actors_feature_chats_groups_moderation_proto_rawDescData
 }
 
-var file_actors_feature_groups_moderation_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
-var file_actors_feature_groups_moderation_proto_goTypes = []any{
+var file_actors_feature_chats_groups_moderation_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_actors_feature_chats_groups_moderation_proto_goTypes = []any{
 	(*CreateCustomRoleRequest)(nil),     // 0: kith.v1.CreateCustomRoleRequest
 	(*CreateCustomRoleResponse)(nil),    // 1: kith.v1.CreateCustomRoleResponse
 	(*ChangeCustomRoleRequest)(nil),     // 2: kith.v1.ChangeCustomRoleRequest
@@ -3295,7 +3295,7 @@ var file_actors_feature_groups_moderation_proto_goTypes = []any{
 	(AdminLogEntry_What)(0),             // 59: kith.v1.AdminLogEntry.What
 	(*AdminLogEntry)(nil),               // 60: kith.v1.AdminLogEntry
 }
-var file_actors_feature_groups_moderation_proto_depIdxs = []int32{
+var file_actors_feature_chats_groups_moderation_proto_depIdxs = []int32{
 	56, // 0: kith.v1.CreateCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
 	56, // 1: kith.v1.CreateCustomRoleRequest.denies:type_name -> kith.v1.Right.Kind
 	56, // 2: kith.v1.ChangeCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
@@ -3320,9 +3320,9 @@ var file_actors_feature_groups_moderation_proto_depIdxs = []int32{
 	0,  // [0:17] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_groups_moderation_proto_init() }
-func file_actors_feature_groups_moderation_proto_init() {
-	if File_actors_feature_groups_moderation_proto != nil {
+func init() { file_actors_feature_chats_groups_moderation_proto_init() }
+func file_actors_feature_chats_groups_moderation_proto_init() {
+	if File_actors_feature_chats_groups_moderation_proto != nil {
 		return
 	}
 	file_actors_conversation_audit_proto_init()
@@ -3332,17 +3332,17 @@ func file_actors_feature_groups_moderation_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_moderation_proto_rawDesc), len(file_actors_feature_groups_moderation_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_groups_moderation_proto_rawDesc), len(file_actors_feature_chats_groups_moderation_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_actors_feature_groups_moderation_proto_goTypes,
-		DependencyIndexes: file_actors_feature_groups_moderation_proto_depIdxs,
-		MessageInfos:      file_actors_feature_groups_moderation_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_groups_moderation_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_groups_moderation_proto_depIdxs,
+		MessageInfos:      file_actors_feature_chats_groups_moderation_proto_msgTypes,
 	}.Build()
-	File_actors_feature_groups_moderation_proto = out.File
-	file_actors_feature_groups_moderation_proto_goTypes = nil
-	file_actors_feature_groups_moderation_proto_depIdxs = nil
+	File_actors_feature_chats_groups_moderation_proto = out.File
+	file_actors_feature_chats_groups_moderation_proto_goTypes = nil
+	file_actors_feature_chats_groups_moderation_proto_depIdxs = nil
 }

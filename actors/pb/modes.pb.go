@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/modes/modes.proto
+// source: actors/feature/chats/modes/modes.proto
 
 package pb
 
@@ -32,7 +32,7 @@ type SetDiscreetRequest struct {
 
 func (x *SetDiscreetRequest) Reset() {
 	*x = SetDiscreetRequest{}
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -44,7 +44,7 @@ func (x *SetDiscreetRequest) String() string {
 func (*SetDiscreetRequest) ProtoMessage() {}
 
 func (x *SetDiscreetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -57,7 +57,7 @@ func (x *SetDiscreetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDiscreetRequest.ProtoReflect.Descriptor instead.
 func (*SetDiscreetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_modes_modes_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SetDiscreetRequest) GetConversationId() uint64 {
@@ -89,7 +89,7 @@ type SetDiscreetResponse struct {
 
 func (x *SetDiscreetResponse) Reset() {
 	*x = SetDiscreetResponse{}
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -101,7 +101,7 @@ func (x *SetDiscreetResponse) String() string {
 func (*SetDiscreetResponse) ProtoMessage() {}
 
 func (x *SetDiscreetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -114,7 +114,7 @@ func (x *SetDiscreetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDiscreetResponse.ProtoReflect.Descriptor instead.
 func (*SetDiscreetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_modes_modes_proto_rawDescGZIP(), []int{1}
 }
 
 type SetProtectedRequest struct {
@@ -128,7 +128,7 @@ type SetProtectedRequest struct {
 
 func (x *SetProtectedRequest) Reset() {
 	*x = SetProtectedRequest{}
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -140,7 +140,7 @@ func (x *SetProtectedRequest) String() string {
 func (*SetProtectedRequest) ProtoMessage() {}
 
 func (x *SetProtectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -153,7 +153,7 @@ func (x *SetProtectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProtectedRequest.ProtoReflect.Descriptor instead.
 func (*SetProtectedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_modes_modes_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SetProtectedRequest) GetConversationId() uint64 {
@@ -186,7 +186,7 @@ type SetProtectedResponse struct {
 
 func (x *SetProtectedResponse) Reset() {
 	*x = SetProtectedResponse{}
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -198,7 +198,7 @@ func (x *SetProtectedResponse) String() string {
 func (*SetProtectedResponse) ProtoMessage() {}
 
 func (x *SetProtectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -211,7 +211,7 @@ func (x *SetProtectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProtectedResponse.ProtoReflect.Descriptor instead.
 func (*SetProtectedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_modes_modes_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SetProtectedResponse) GetProtected() bool {
@@ -230,7 +230,7 @@ type SyncDiscreetRequest struct {
 
 func (x *SyncDiscreetRequest) Reset() {
 	*x = SyncDiscreetRequest{}
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -242,7 +242,7 @@ func (x *SyncDiscreetRequest) String() string {
 func (*SyncDiscreetRequest) ProtoMessage() {}
 
 func (x *SyncDiscreetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -255,7 +255,7 @@ func (x *SyncDiscreetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncDiscreetRequest.ProtoReflect.Descriptor instead.
 func (*SyncDiscreetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_modes_modes_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SyncDiscreetRequest) GetConversationId() uint64 {
@@ -273,7 +273,7 @@ type SyncDiscreetResponse struct {
 
 func (x *SyncDiscreetResponse) Reset() {
 	*x = SyncDiscreetResponse{}
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -285,7 +285,7 @@ func (x *SyncDiscreetResponse) String() string {
 func (*SyncDiscreetResponse) ProtoMessage() {}
 
 func (x *SyncDiscreetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -298,7 +298,7 @@ func (x *SyncDiscreetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncDiscreetResponse.ProtoReflect.Descriptor instead.
 func (*SyncDiscreetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_modes_modes_proto_rawDescGZIP(), []int{5}
 }
 
 // ProtectionChanged is sent to a conversation's members when a member turns content protection on or off.
@@ -312,7 +312,7 @@ type ProtectionChanged struct {
 
 func (x *ProtectionChanged) Reset() {
 	*x = ProtectionChanged{}
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -324,7 +324,7 @@ func (x *ProtectionChanged) String() string {
 func (*ProtectionChanged) ProtoMessage() {}
 
 func (x *ProtectionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_modes_modes_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_modes_modes_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -337,7 +337,7 @@ func (x *ProtectionChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionChanged.ProtoReflect.Descriptor instead.
 func (*ProtectionChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_modes_modes_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ProtectionChanged) GetOn() bool {
@@ -354,11 +354,11 @@ func (x *ProtectionChanged) GetProtected() bool {
 	return false
 }
 
-var File_actors_feature_modes_modes_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_modes_modes_proto protoreflect.FileDescriptor
 
-const file_actors_feature_modes_modes_proto_rawDesc = "" +
+const file_actors_feature_chats_modes_modes_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/modes/modes.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"l\n" +
+	"&actors/feature/chats/modes/modes.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"l\n" +
 	"\x12SetDiscreetRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -385,19 +385,19 @@ const file_actors_feature_modes_modes_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_modes_modes_proto_rawDescOnce sync.Once
-	file_actors_feature_modes_modes_proto_rawDescData []byte
+	file_actors_feature_chats_modes_modes_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_modes_modes_proto_rawDescData []byte
 )
 
-func file_actors_feature_modes_modes_proto_rawDescGZIP() []byte {
-	file_actors_feature_modes_modes_proto_rawDescOnce.Do(func() {
-		file_actors_feature_modes_modes_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_modes_modes_proto_rawDesc), len(file_actors_feature_modes_modes_proto_rawDesc)))
+func file_actors_feature_chats_modes_modes_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_modes_modes_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_modes_modes_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_modes_modes_proto_rawDesc), len(file_actors_feature_chats_modes_modes_proto_rawDesc)))
 	})
-	return file_actors_feature_modes_modes_proto_rawDescData
+	return file_actors_feature_chats_modes_modes_proto_rawDescData
 }
 
-var file_actors_feature_modes_modes_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
-var file_actors_feature_modes_modes_proto_goTypes = []any{
+var file_actors_feature_chats_modes_modes_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_actors_feature_chats_modes_modes_proto_goTypes = []any{
 	(*SetDiscreetRequest)(nil),   // 0: kith.v1.SetDiscreetRequest
 	(*SetDiscreetResponse)(nil),  // 1: kith.v1.SetDiscreetResponse
 	(*SetProtectedRequest)(nil),  // 2: kith.v1.SetProtectedRequest
@@ -406,7 +406,7 @@ var file_actors_feature_modes_modes_proto_goTypes = []any{
 	(*SyncDiscreetResponse)(nil), // 5: kith.v1.SyncDiscreetResponse
 	(*ProtectionChanged)(nil),    // 6: kith.v1.ProtectionChanged
 }
-var file_actors_feature_modes_modes_proto_depIdxs = []int32{
+var file_actors_feature_chats_modes_modes_proto_depIdxs = []int32{
 	0, // 0: kith.v1.Modes.SetDiscreet:input_type -> kith.v1.SetDiscreetRequest
 	2, // 1: kith.v1.Modes.SetProtected:input_type -> kith.v1.SetProtectedRequest
 	4, // 2: kith.v1.Modes.SyncDiscreet:input_type -> kith.v1.SyncDiscreetRequest
@@ -420,9 +420,9 @@ var file_actors_feature_modes_modes_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_modes_modes_proto_init() }
-func file_actors_feature_modes_modes_proto_init() {
-	if File_actors_feature_modes_modes_proto != nil {
+func init() { file_actors_feature_chats_modes_modes_proto_init() }
+func file_actors_feature_chats_modes_modes_proto_init() {
+	if File_actors_feature_chats_modes_modes_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -430,17 +430,17 @@ func file_actors_feature_modes_modes_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_modes_modes_proto_rawDesc), len(file_actors_feature_modes_modes_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_modes_modes_proto_rawDesc), len(file_actors_feature_chats_modes_modes_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_modes_modes_proto_goTypes,
-		DependencyIndexes: file_actors_feature_modes_modes_proto_depIdxs,
-		MessageInfos:      file_actors_feature_modes_modes_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_modes_modes_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_modes_modes_proto_depIdxs,
+		MessageInfos:      file_actors_feature_chats_modes_modes_proto_msgTypes,
 	}.Build()
-	File_actors_feature_modes_modes_proto = out.File
-	file_actors_feature_modes_modes_proto_goTypes = nil
-	file_actors_feature_modes_modes_proto_depIdxs = nil
+	File_actors_feature_chats_modes_modes_proto = out.File
+	file_actors_feature_chats_modes_modes_proto_goTypes = nil
+	file_actors_feature_chats_modes_modes_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/nearby/nearby.proto
+// source: actors/feature/location/nearby/nearby.proto
 
 package pb
 
@@ -33,7 +33,7 @@ type ShowNearbyRequest struct {
 
 func (x *ShowNearbyRequest) Reset() {
 	*x = ShowNearbyRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[0]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +45,7 @@ func (x *ShowNearbyRequest) String() string {
 func (*ShowNearbyRequest) ProtoMessage() {}
 
 func (x *ShowNearbyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[0]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +58,7 @@ func (x *ShowNearbyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowNearbyRequest.ProtoReflect.Descriptor instead.
 func (*ShowNearbyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ShowNearbyRequest) GetCell() string {
@@ -85,7 +85,7 @@ type ShowNearbyResponse struct {
 
 func (x *ShowNearbyResponse) Reset() {
 	*x = ShowNearbyResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[1]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -97,7 +97,7 @@ func (x *ShowNearbyResponse) String() string {
 func (*ShowNearbyResponse) ProtoMessage() {}
 
 func (x *ShowNearbyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[1]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -110,7 +110,7 @@ func (x *ShowNearbyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowNearbyResponse.ProtoReflect.Descriptor instead.
 func (*ShowNearbyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ShowNearbyResponse) GetArea() string {
@@ -136,7 +136,7 @@ type MoveNearbyRequest struct {
 
 func (x *MoveNearbyRequest) Reset() {
 	*x = MoveNearbyRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[2]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -148,7 +148,7 @@ func (x *MoveNearbyRequest) String() string {
 func (*MoveNearbyRequest) ProtoMessage() {}
 
 func (x *MoveNearbyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[2]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -161,7 +161,7 @@ func (x *MoveNearbyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveNearbyRequest.ProtoReflect.Descriptor instead.
 func (*MoveNearbyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *MoveNearbyRequest) GetCell() string {
@@ -181,7 +181,7 @@ type MoveNearbyResponse struct {
 
 func (x *MoveNearbyResponse) Reset() {
 	*x = MoveNearbyResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[3]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -193,7 +193,7 @@ func (x *MoveNearbyResponse) String() string {
 func (*MoveNearbyResponse) ProtoMessage() {}
 
 func (x *MoveNearbyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[3]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -206,7 +206,7 @@ func (x *MoveNearbyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveNearbyResponse.ProtoReflect.Descriptor instead.
 func (*MoveNearbyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MoveNearbyResponse) GetArea() string {
@@ -232,7 +232,7 @@ type HideNearbyRequest struct {
 
 func (x *HideNearbyRequest) Reset() {
 	*x = HideNearbyRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[4]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -244,7 +244,7 @@ func (x *HideNearbyRequest) String() string {
 func (*HideNearbyRequest) ProtoMessage() {}
 
 func (x *HideNearbyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[4]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -257,7 +257,7 @@ func (x *HideNearbyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HideNearbyRequest.ProtoReflect.Descriptor instead.
 func (*HideNearbyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *HideNearbyRequest) GetRequestId() string {
@@ -275,7 +275,7 @@ type HideNearbyResponse struct {
 
 func (x *HideNearbyResponse) Reset() {
 	*x = HideNearbyResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[5]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -287,7 +287,7 @@ func (x *HideNearbyResponse) String() string {
 func (*HideNearbyResponse) ProtoMessage() {}
 
 func (x *HideNearbyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[5]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -300,7 +300,7 @@ func (x *HideNearbyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HideNearbyResponse.ProtoReflect.Descriptor instead.
 func (*HideNearbyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{5}
 }
 
 type NearbyStateRequest struct {
@@ -311,7 +311,7 @@ type NearbyStateRequest struct {
 
 func (x *NearbyStateRequest) Reset() {
 	*x = NearbyStateRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[6]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -323,7 +323,7 @@ func (x *NearbyStateRequest) String() string {
 func (*NearbyStateRequest) ProtoMessage() {}
 
 func (x *NearbyStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[6]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -336,7 +336,7 @@ func (x *NearbyStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyStateRequest.ProtoReflect.Descriptor instead.
 func (*NearbyStateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{6}
 }
 
 type NearbyStateResponse struct {
@@ -353,7 +353,7 @@ type NearbyStateResponse struct {
 
 func (x *NearbyStateResponse) Reset() {
 	*x = NearbyStateResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[7]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -365,7 +365,7 @@ func (x *NearbyStateResponse) String() string {
 func (*NearbyStateResponse) ProtoMessage() {}
 
 func (x *NearbyStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[7]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -378,7 +378,7 @@ func (x *NearbyStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyStateResponse.ProtoReflect.Descriptor instead.
 func (*NearbyStateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *NearbyStateResponse) GetOffered() bool {
@@ -432,7 +432,7 @@ type FindNearbyRequest struct {
 
 func (x *FindNearbyRequest) Reset() {
 	*x = FindNearbyRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[8]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -444,7 +444,7 @@ func (x *FindNearbyRequest) String() string {
 func (*FindNearbyRequest) ProtoMessage() {}
 
 func (x *FindNearbyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[8]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -457,7 +457,7 @@ func (x *FindNearbyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNearbyRequest.ProtoReflect.Descriptor instead.
 func (*FindNearbyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FindNearbyRequest) GetCursor() string {
@@ -483,7 +483,7 @@ type FindNearbyResponse struct {
 
 func (x *FindNearbyResponse) Reset() {
 	*x = FindNearbyResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[9]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -495,7 +495,7 @@ func (x *FindNearbyResponse) String() string {
 func (*FindNearbyResponse) ProtoMessage() {}
 
 func (x *FindNearbyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[9]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -508,7 +508,7 @@ func (x *FindNearbyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNearbyResponse.ProtoReflect.Descriptor instead.
 func (*FindNearbyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FindNearbyResponse) GetPeople() []*NearbyPerson {
@@ -543,7 +543,7 @@ type NearbyPerson struct {
 
 func (x *NearbyPerson) Reset() {
 	*x = NearbyPerson{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[10]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -555,7 +555,7 @@ func (x *NearbyPerson) String() string {
 func (*NearbyPerson) ProtoMessage() {}
 
 func (x *NearbyPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[10]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -568,7 +568,7 @@ func (x *NearbyPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyPerson.ProtoReflect.Descriptor instead.
 func (*NearbyPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NearbyPerson) GetUserId() string {
@@ -602,7 +602,7 @@ type RecheckNearbyRequest struct {
 
 func (x *RecheckNearbyRequest) Reset() {
 	*x = RecheckNearbyRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[11]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -614,7 +614,7 @@ func (x *RecheckNearbyRequest) String() string {
 func (*RecheckNearbyRequest) ProtoMessage() {}
 
 func (x *RecheckNearbyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[11]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -627,7 +627,7 @@ func (x *RecheckNearbyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecheckNearbyRequest.ProtoReflect.Descriptor instead.
 func (*RecheckNearbyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RecheckNearbyRequest) GetUserIds() []string {
@@ -653,7 +653,7 @@ type RecheckNearbyResponse struct {
 
 func (x *RecheckNearbyResponse) Reset() {
 	*x = RecheckNearbyResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[12]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -665,7 +665,7 @@ func (x *RecheckNearbyResponse) String() string {
 func (*RecheckNearbyResponse) ProtoMessage() {}
 
 func (x *RecheckNearbyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[12]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,7 +678,7 @@ func (x *RecheckNearbyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecheckNearbyResponse.ProtoReflect.Descriptor instead.
 func (*RecheckNearbyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RecheckNearbyResponse) GetGoneUserIds() []string {
@@ -699,7 +699,7 @@ type SetNearbyFiltersRequest struct {
 
 func (x *SetNearbyFiltersRequest) Reset() {
 	*x = SetNearbyFiltersRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[13]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +711,7 @@ func (x *SetNearbyFiltersRequest) String() string {
 func (*SetNearbyFiltersRequest) ProtoMessage() {}
 
 func (x *SetNearbyFiltersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[13]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +724,7 @@ func (x *SetNearbyFiltersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNearbyFiltersRequest.ProtoReflect.Descriptor instead.
 func (*SetNearbyFiltersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetNearbyFiltersRequest) GetFilters() *NearbyFilters {
@@ -742,7 +742,7 @@ type SetNearbyFiltersResponse struct {
 
 func (x *SetNearbyFiltersResponse) Reset() {
 	*x = SetNearbyFiltersResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[14]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -754,7 +754,7 @@ func (x *SetNearbyFiltersResponse) String() string {
 func (*SetNearbyFiltersResponse) ProtoMessage() {}
 
 func (x *SetNearbyFiltersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[14]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -767,7 +767,7 @@ func (x *SetNearbyFiltersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNearbyFiltersResponse.ProtoReflect.Descriptor instead.
 func (*SetNearbyFiltersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{14}
 }
 
 type GetNearbyFiltersRequest struct {
@@ -778,7 +778,7 @@ type GetNearbyFiltersRequest struct {
 
 func (x *GetNearbyFiltersRequest) Reset() {
 	*x = GetNearbyFiltersRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[15]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -790,7 +790,7 @@ func (x *GetNearbyFiltersRequest) String() string {
 func (*GetNearbyFiltersRequest) ProtoMessage() {}
 
 func (x *GetNearbyFiltersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[15]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -803,7 +803,7 @@ func (x *GetNearbyFiltersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNearbyFiltersRequest.ProtoReflect.Descriptor instead.
 func (*GetNearbyFiltersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{15}
 }
 
 type GetNearbyFiltersResponse struct {
@@ -815,7 +815,7 @@ type GetNearbyFiltersResponse struct {
 
 func (x *GetNearbyFiltersResponse) Reset() {
 	*x = GetNearbyFiltersResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[16]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +827,7 @@ func (x *GetNearbyFiltersResponse) String() string {
 func (*GetNearbyFiltersResponse) ProtoMessage() {}
 
 func (x *GetNearbyFiltersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[16]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +840,7 @@ func (x *GetNearbyFiltersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNearbyFiltersResponse.ProtoReflect.Descriptor instead.
 func (*GetNearbyFiltersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetNearbyFiltersResponse) GetFilters() *NearbyFilters {
@@ -858,7 +858,7 @@ type TickNearbyRequest struct {
 
 func (x *TickNearbyRequest) Reset() {
 	*x = TickNearbyRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[17]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +870,7 @@ func (x *TickNearbyRequest) String() string {
 func (*TickNearbyRequest) ProtoMessage() {}
 
 func (x *TickNearbyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[17]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +883,7 @@ func (x *TickNearbyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickNearbyRequest.ProtoReflect.Descriptor instead.
 func (*TickNearbyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{17}
 }
 
 type TickNearbyResponse struct {
@@ -894,7 +894,7 @@ type TickNearbyResponse struct {
 
 func (x *TickNearbyResponse) Reset() {
 	*x = TickNearbyResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[18]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +906,7 @@ func (x *TickNearbyResponse) String() string {
 func (*TickNearbyResponse) ProtoMessage() {}
 
 func (x *TickNearbyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[18]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +919,7 @@ func (x *TickNearbyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickNearbyResponse.ProtoReflect.Descriptor instead.
 func (*TickNearbyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{18}
 }
 
 type GetNearbyAreaRequest struct {
@@ -932,7 +932,7 @@ type GetNearbyAreaRequest struct {
 
 func (x *GetNearbyAreaRequest) Reset() {
 	*x = GetNearbyAreaRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[19]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +944,7 @@ func (x *GetNearbyAreaRequest) String() string {
 func (*GetNearbyAreaRequest) ProtoMessage() {}
 
 func (x *GetNearbyAreaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[19]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +957,7 @@ func (x *GetNearbyAreaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNearbyAreaRequest.ProtoReflect.Descriptor instead.
 func (*GetNearbyAreaRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetNearbyAreaRequest) GetUserId() string {
@@ -984,7 +984,7 @@ type GetNearbyAreaResponse struct {
 
 func (x *GetNearbyAreaResponse) Reset() {
 	*x = GetNearbyAreaResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[20]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +996,7 @@ func (x *GetNearbyAreaResponse) String() string {
 func (*GetNearbyAreaResponse) ProtoMessage() {}
 
 func (x *GetNearbyAreaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[20]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1009,7 @@ func (x *GetNearbyAreaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNearbyAreaResponse.ProtoReflect.Descriptor instead.
 func (*GetNearbyAreaResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetNearbyAreaResponse) GetArea() uint64 {
@@ -1037,7 +1037,7 @@ type UpdateDistrictRequest struct {
 
 func (x *UpdateDistrictRequest) Reset() {
 	*x = UpdateDistrictRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[21]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1049,7 @@ func (x *UpdateDistrictRequest) String() string {
 func (*UpdateDistrictRequest) ProtoMessage() {}
 
 func (x *UpdateDistrictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[21]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1062,7 @@ func (x *UpdateDistrictRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateDistrictRequest.ProtoReflect.Descriptor instead.
 func (*UpdateDistrictRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UpdateDistrictRequest) GetArea() uint64 {
@@ -1094,7 +1094,7 @@ type UpdateDistrictResponse struct {
 
 func (x *UpdateDistrictResponse) Reset() {
 	*x = UpdateDistrictResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[22]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1106,7 +1106,7 @@ func (x *UpdateDistrictResponse) String() string {
 func (*UpdateDistrictResponse) ProtoMessage() {}
 
 func (x *UpdateDistrictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[22]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1119,7 +1119,7 @@ func (x *UpdateDistrictResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateDistrictResponse.ProtoReflect.Descriptor instead.
 func (*UpdateDistrictResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{22}
 }
 
 type AroundRequest struct {
@@ -1133,7 +1133,7 @@ type AroundRequest struct {
 
 func (x *AroundRequest) Reset() {
 	*x = AroundRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[23]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1145,7 +1145,7 @@ func (x *AroundRequest) String() string {
 func (*AroundRequest) ProtoMessage() {}
 
 func (x *AroundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[23]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1158,7 +1158,7 @@ func (x *AroundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AroundRequest.ProtoReflect.Descriptor instead.
 func (*AroundRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AroundRequest) GetDistrict() uint64 {
@@ -1191,7 +1191,7 @@ type AroundResponse struct {
 
 func (x *AroundResponse) Reset() {
 	*x = AroundResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[24]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1203,7 +1203,7 @@ func (x *AroundResponse) String() string {
 func (*AroundResponse) ProtoMessage() {}
 
 func (x *AroundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[24]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1216,7 +1216,7 @@ func (x *AroundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AroundResponse.ProtoReflect.Descriptor instead.
 func (*AroundResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AroundResponse) GetUserIds() []string {
@@ -1236,7 +1236,7 @@ type NearbyChanged struct {
 
 func (x *NearbyChanged) Reset() {
 	*x = NearbyChanged{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[25]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1248,7 +1248,7 @@ func (x *NearbyChanged) String() string {
 func (*NearbyChanged) ProtoMessage() {}
 
 func (x *NearbyChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[25]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1261,7 +1261,7 @@ func (x *NearbyChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyChanged.ProtoReflect.Descriptor instead.
 func (*NearbyChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{25}
 }
 
 // NearbyFiltersChanged is sent to the user's devices when their filters change. Call Nearby.GetFilters to get
@@ -1274,7 +1274,7 @@ type NearbyFiltersChanged struct {
 
 func (x *NearbyFiltersChanged) Reset() {
 	*x = NearbyFiltersChanged{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[26]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1286,7 @@ func (x *NearbyFiltersChanged) String() string {
 func (*NearbyFiltersChanged) ProtoMessage() {}
 
 func (x *NearbyFiltersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[26]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1299,7 @@ func (x *NearbyFiltersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyFiltersChanged.ProtoReflect.Descriptor instead.
 func (*NearbyFiltersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{26}
 }
 
 // NearbyFilters limits a user's nearby list to the users who match every filter that is set. A profile field
@@ -1316,7 +1316,7 @@ type NearbyFilters struct {
 
 func (x *NearbyFilters) Reset() {
 	*x = NearbyFilters{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[27]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1328,7 @@ func (x *NearbyFilters) String() string {
 func (*NearbyFilters) ProtoMessage() {}
 
 func (x *NearbyFilters) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[27]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1341,7 @@ func (x *NearbyFilters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyFilters.ProtoReflect.Descriptor instead.
 func (*NearbyFilters) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *NearbyFilters) GetMaxKm() uint32 {
@@ -1386,7 +1386,7 @@ type NearbyPosition struct {
 
 func (x *NearbyPosition) Reset() {
 	*x = NearbyPosition{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[28]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1398,7 @@ func (x *NearbyPosition) String() string {
 func (*NearbyPosition) ProtoMessage() {}
 
 func (x *NearbyPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[28]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1411,7 @@ func (x *NearbyPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyPosition.ProtoReflect.Descriptor instead.
 func (*NearbyPosition) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NearbyPosition) GetArea() string {
@@ -1460,7 +1460,7 @@ type DistrictPerson struct {
 
 func (x *DistrictPerson) Reset() {
 	*x = DistrictPerson{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[29]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1472,7 +1472,7 @@ func (x *DistrictPerson) String() string {
 func (*DistrictPerson) ProtoMessage() {}
 
 func (x *DistrictPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[29]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1485,7 +1485,7 @@ func (x *DistrictPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrictPerson.ProtoReflect.Descriptor instead.
 func (*DistrictPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DistrictPerson) GetUserId() string {
@@ -1505,7 +1505,7 @@ type NearbyQuota struct {
 
 func (x *NearbyQuota) Reset() {
 	*x = NearbyQuota{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[30]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1517,7 +1517,7 @@ func (x *NearbyQuota) String() string {
 func (*NearbyQuota) ProtoMessage() {}
 
 func (x *NearbyQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[30]
+	mi := &file_actors_feature_location_nearby_nearby_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1530,7 +1530,7 @@ func (x *NearbyQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyQuota.ProtoReflect.Descriptor instead.
 func (*NearbyQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_location_nearby_nearby_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NearbyQuota) GetCountsUntil() int64 {
@@ -1540,11 +1540,11 @@ func (x *NearbyQuota) GetCountsUntil() int64 {
 	return 0
 }
 
-var File_actors_feature_nearby_nearby_proto protoreflect.FileDescriptor
+var File_actors_feature_location_nearby_nearby_proto protoreflect.FileDescriptor
 
-const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
+const file_actors_feature_location_nearby_nearby_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/nearby/nearby.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"G\n" +
+	"+actors/feature/location/nearby/nearby.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"G\n" +
 	"\x11ShowNearbyRequest\x12\x18\n" +
 	"\x04cell\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\x04cell\x12\x18\n" +
 	"\aminutes\x18\x02 \x01(\rR\aminutes\">\n" +
@@ -1651,19 +1651,19 @@ const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
 	"\x15with shared interests\x1a$с общими интересами\"\x0f有共同兴趣Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_nearby_nearby_proto_rawDescOnce sync.Once
-	file_actors_feature_nearby_nearby_proto_rawDescData []byte
+	file_actors_feature_location_nearby_nearby_proto_rawDescOnce sync.Once
+	file_actors_feature_location_nearby_nearby_proto_rawDescData []byte
 )
 
-func file_actors_feature_nearby_nearby_proto_rawDescGZIP() []byte {
-	file_actors_feature_nearby_nearby_proto_rawDescOnce.Do(func() {
-		file_actors_feature_nearby_nearby_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_nearby_nearby_proto_rawDesc), len(file_actors_feature_nearby_nearby_proto_rawDesc)))
+func file_actors_feature_location_nearby_nearby_proto_rawDescGZIP() []byte {
+	file_actors_feature_location_nearby_nearby_proto_rawDescOnce.Do(func() {
+		file_actors_feature_location_nearby_nearby_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_location_nearby_nearby_proto_rawDesc), len(file_actors_feature_location_nearby_nearby_proto_rawDesc)))
 	})
-	return file_actors_feature_nearby_nearby_proto_rawDescData
+	return file_actors_feature_location_nearby_nearby_proto_rawDescData
 }
 
-var file_actors_feature_nearby_nearby_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
-var file_actors_feature_nearby_nearby_proto_goTypes = []any{
+var file_actors_feature_location_nearby_nearby_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_actors_feature_location_nearby_nearby_proto_goTypes = []any{
 	(*ShowNearbyRequest)(nil),        // 0: kith.v1.ShowNearbyRequest
 	(*ShowNearbyResponse)(nil),       // 1: kith.v1.ShowNearbyResponse
 	(*MoveNearbyRequest)(nil),        // 2: kith.v1.MoveNearbyRequest
@@ -1696,7 +1696,7 @@ var file_actors_feature_nearby_nearby_proto_goTypes = []any{
 	(*DistrictPerson)(nil),           // 29: kith.v1.DistrictPerson
 	(*NearbyQuota)(nil),              // 30: kith.v1.NearbyQuota
 }
-var file_actors_feature_nearby_nearby_proto_depIdxs = []int32{
+var file_actors_feature_location_nearby_nearby_proto_depIdxs = []int32{
 	10, // 0: kith.v1.FindNearbyResponse.people:type_name -> kith.v1.NearbyPerson
 	27, // 1: kith.v1.SetNearbyFiltersRequest.filters:type_name -> kith.v1.NearbyFilters
 	27, // 2: kith.v1.GetNearbyFiltersResponse.filters:type_name -> kith.v1.NearbyFilters
@@ -1731,9 +1731,9 @@ var file_actors_feature_nearby_nearby_proto_depIdxs = []int32{
 	0,  // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_nearby_nearby_proto_init() }
-func file_actors_feature_nearby_nearby_proto_init() {
-	if File_actors_feature_nearby_nearby_proto != nil {
+func init() { file_actors_feature_location_nearby_nearby_proto_init() }
+func file_actors_feature_location_nearby_nearby_proto_init() {
+	if File_actors_feature_location_nearby_nearby_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1741,17 +1741,17 @@ func file_actors_feature_nearby_nearby_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_nearby_nearby_proto_rawDesc), len(file_actors_feature_nearby_nearby_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_location_nearby_nearby_proto_rawDesc), len(file_actors_feature_location_nearby_nearby_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_nearby_nearby_proto_goTypes,
-		DependencyIndexes: file_actors_feature_nearby_nearby_proto_depIdxs,
-		MessageInfos:      file_actors_feature_nearby_nearby_proto_msgTypes,
+		GoTypes:           file_actors_feature_location_nearby_nearby_proto_goTypes,
+		DependencyIndexes: file_actors_feature_location_nearby_nearby_proto_depIdxs,
+		MessageInfos:      file_actors_feature_location_nearby_nearby_proto_msgTypes,
 	}.Build()
-	File_actors_feature_nearby_nearby_proto = out.File
-	file_actors_feature_nearby_nearby_proto_goTypes = nil
-	file_actors_feature_nearby_nearby_proto_depIdxs = nil
+	File_actors_feature_location_nearby_nearby_proto = out.File
+	file_actors_feature_location_nearby_nearby_proto_goTypes = nil
+	file_actors_feature_location_nearby_nearby_proto_depIdxs = nil
 }

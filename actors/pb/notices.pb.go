@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/notices/notices.proto
+// source: actors/feature/community/notices/notices.proto
 
 package pb
 
@@ -66,11 +66,11 @@ func (x PersonNotice_Kind) String() string {
 }
 
 func (PersonNotice_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_notices_notices_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_community_notices_notices_proto_enumTypes[0].Descriptor()
 }
 
 func (PersonNotice_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_notices_notices_proto_enumTypes[0]
+	return &file_actors_feature_community_notices_notices_proto_enumTypes[0]
 }
 
 func (x PersonNotice_Kind) Number() protoreflect.EnumNumber {
@@ -79,7 +79,7 @@ func (x PersonNotice_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PersonNotice_Kind.Descriptor instead.
 func (PersonNotice_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{13, 0}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{13, 0}
 }
 
 type PostNotice_Why int32
@@ -150,11 +150,11 @@ func (x PostNotice_Why) String() string {
 }
 
 func (PostNotice_Why) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_notices_notices_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_community_notices_notices_proto_enumTypes[1].Descriptor()
 }
 
 func (PostNotice_Why) Type() protoreflect.EnumType {
-	return &file_actors_feature_notices_notices_proto_enumTypes[1]
+	return &file_actors_feature_community_notices_notices_proto_enumTypes[1]
 }
 
 func (x PostNotice_Why) Number() protoreflect.EnumNumber {
@@ -163,7 +163,7 @@ func (x PostNotice_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PostNotice_Why.Descriptor instead.
 func (PostNotice_Why) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{15, 0}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{15, 0}
 }
 
 type ActivityRequest struct {
@@ -174,7 +174,7 @@ type ActivityRequest struct {
 
 func (x *ActivityRequest) Reset() {
 	*x = ActivityRequest{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[0]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -186,7 +186,7 @@ func (x *ActivityRequest) String() string {
 func (*ActivityRequest) ProtoMessage() {}
 
 func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[0]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -199,7 +199,7 @@ func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityRequest.ProtoReflect.Descriptor instead.
 func (*ActivityRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{0}
 }
 
 type ActivityResponse struct {
@@ -211,7 +211,7 @@ type ActivityResponse struct {
 
 func (x *ActivityResponse) Reset() {
 	*x = ActivityResponse{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[1]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -223,7 +223,7 @@ func (x *ActivityResponse) String() string {
 func (*ActivityResponse) ProtoMessage() {}
 
 func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[1]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -236,7 +236,7 @@ func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityResponse.ProtoReflect.Descriptor instead.
 func (*ActivityResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ActivityResponse) GetNotices() []*PostNotice {
@@ -259,7 +259,7 @@ type MarkActivitySeenRequest struct {
 
 func (x *MarkActivitySeenRequest) Reset() {
 	*x = MarkActivitySeenRequest{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[2]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -271,7 +271,7 @@ func (x *MarkActivitySeenRequest) String() string {
 func (*MarkActivitySeenRequest) ProtoMessage() {}
 
 func (x *MarkActivitySeenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[2]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -284,7 +284,7 @@ func (x *MarkActivitySeenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkActivitySeenRequest.ProtoReflect.Descriptor instead.
 func (*MarkActivitySeenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *MarkActivitySeenRequest) GetRequestId() string {
@@ -316,7 +316,7 @@ type MarkActivitySeenResponse struct {
 
 func (x *MarkActivitySeenResponse) Reset() {
 	*x = MarkActivitySeenResponse{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[3]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -328,7 +328,7 @@ func (x *MarkActivitySeenResponse) String() string {
 func (*MarkActivitySeenResponse) ProtoMessage() {}
 
 func (x *MarkActivitySeenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[3]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -341,7 +341,7 @@ func (x *MarkActivitySeenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkActivitySeenResponse.ProtoReflect.Descriptor instead.
 func (*MarkActivitySeenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{3}
 }
 
 type NotifyOfPostRequest struct {
@@ -360,7 +360,7 @@ type NotifyOfPostRequest struct {
 
 func (x *NotifyOfPostRequest) Reset() {
 	*x = NotifyOfPostRequest{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[4]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -372,7 +372,7 @@ func (x *NotifyOfPostRequest) String() string {
 func (*NotifyOfPostRequest) ProtoMessage() {}
 
 func (x *NotifyOfPostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[4]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -385,7 +385,7 @@ func (x *NotifyOfPostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyOfPostRequest.ProtoReflect.Descriptor instead.
 func (*NotifyOfPostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *NotifyOfPostRequest) GetUserId() string {
@@ -452,7 +452,7 @@ type NotifyOfPostResponse struct {
 
 func (x *NotifyOfPostResponse) Reset() {
 	*x = NotifyOfPostResponse{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[5]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -464,7 +464,7 @@ func (x *NotifyOfPostResponse) String() string {
 func (*NotifyOfPostResponse) ProtoMessage() {}
 
 func (x *NotifyOfPostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[5]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -477,7 +477,7 @@ func (x *NotifyOfPostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyOfPostResponse.ProtoReflect.Descriptor instead.
 func (*NotifyOfPostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{5}
 }
 
 type ListPersonNoticesRequest struct {
@@ -488,7 +488,7 @@ type ListPersonNoticesRequest struct {
 
 func (x *ListPersonNoticesRequest) Reset() {
 	*x = ListPersonNoticesRequest{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[6]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +500,7 @@ func (x *ListPersonNoticesRequest) String() string {
 func (*ListPersonNoticesRequest) ProtoMessage() {}
 
 func (x *ListPersonNoticesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[6]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +513,7 @@ func (x *ListPersonNoticesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPersonNoticesRequest.ProtoReflect.Descriptor instead.
 func (*ListPersonNoticesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{6}
 }
 
 type ListPersonNoticesResponse struct {
@@ -525,7 +525,7 @@ type ListPersonNoticesResponse struct {
 
 func (x *ListPersonNoticesResponse) Reset() {
 	*x = ListPersonNoticesResponse{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[7]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -537,7 +537,7 @@ func (x *ListPersonNoticesResponse) String() string {
 func (*ListPersonNoticesResponse) ProtoMessage() {}
 
 func (x *ListPersonNoticesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[7]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -550,7 +550,7 @@ func (x *ListPersonNoticesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPersonNoticesResponse.ProtoReflect.Descriptor instead.
 func (*ListPersonNoticesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListPersonNoticesResponse) GetNotices() []*PersonNotice {
@@ -570,7 +570,7 @@ type MarkPersonNoticesSeenRequest struct {
 
 func (x *MarkPersonNoticesSeenRequest) Reset() {
 	*x = MarkPersonNoticesSeenRequest{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -582,7 +582,7 @@ func (x *MarkPersonNoticesSeenRequest) String() string {
 func (*MarkPersonNoticesSeenRequest) ProtoMessage() {}
 
 func (x *MarkPersonNoticesSeenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -595,7 +595,7 @@ func (x *MarkPersonNoticesSeenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkPersonNoticesSeenRequest.ProtoReflect.Descriptor instead.
 func (*MarkPersonNoticesSeenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MarkPersonNoticesSeenRequest) GetRequestId() string {
@@ -620,7 +620,7 @@ type MarkPersonNoticesSeenResponse struct {
 
 func (x *MarkPersonNoticesSeenResponse) Reset() {
 	*x = MarkPersonNoticesSeenResponse{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[9]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -632,7 +632,7 @@ func (x *MarkPersonNoticesSeenResponse) String() string {
 func (*MarkPersonNoticesSeenResponse) ProtoMessage() {}
 
 func (x *MarkPersonNoticesSeenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[9]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -645,7 +645,7 @@ func (x *MarkPersonNoticesSeenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkPersonNoticesSeenResponse.ProtoReflect.Descriptor instead.
 func (*MarkPersonNoticesSeenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{9}
 }
 
 type NotifyOfFollowerRequest struct {
@@ -658,7 +658,7 @@ type NotifyOfFollowerRequest struct {
 
 func (x *NotifyOfFollowerRequest) Reset() {
 	*x = NotifyOfFollowerRequest{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -670,7 +670,7 @@ func (x *NotifyOfFollowerRequest) String() string {
 func (*NotifyOfFollowerRequest) ProtoMessage() {}
 
 func (x *NotifyOfFollowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -683,7 +683,7 @@ func (x *NotifyOfFollowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyOfFollowerRequest.ProtoReflect.Descriptor instead.
 func (*NotifyOfFollowerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NotifyOfFollowerRequest) GetFollower() uint64 {
@@ -708,7 +708,7 @@ type NotifyOfFollowerResponse struct {
 
 func (x *NotifyOfFollowerResponse) Reset() {
 	*x = NotifyOfFollowerResponse{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[11]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -720,7 +720,7 @@ func (x *NotifyOfFollowerResponse) String() string {
 func (*NotifyOfFollowerResponse) ProtoMessage() {}
 
 func (x *NotifyOfFollowerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[11]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -733,7 +733,7 @@ func (x *NotifyOfFollowerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyOfFollowerResponse.ProtoReflect.Descriptor instead.
 func (*NotifyOfFollowerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{11}
 }
 
 // PersonNoticesChanged is sent to a user's devices when a notice about a person is added, read or deleted.
@@ -747,7 +747,7 @@ type PersonNoticesChanged struct {
 
 func (x *PersonNoticesChanged) Reset() {
 	*x = PersonNoticesChanged{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[12]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -759,7 +759,7 @@ func (x *PersonNoticesChanged) String() string {
 func (*PersonNoticesChanged) ProtoMessage() {}
 
 func (x *PersonNoticesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[12]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -772,7 +772,7 @@ func (x *PersonNoticesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonNoticesChanged.ProtoReflect.Descriptor instead.
 func (*PersonNoticesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PersonNoticesChanged) GetAdded() PersonNotice_Kind {
@@ -797,7 +797,7 @@ type PersonNotice struct {
 
 func (x *PersonNotice) Reset() {
 	*x = PersonNotice{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[13]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +809,7 @@ func (x *PersonNotice) String() string {
 func (*PersonNotice) ProtoMessage() {}
 
 func (x *PersonNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[13]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +822,7 @@ func (x *PersonNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonNotice.ProtoReflect.Descriptor instead.
 func (*PersonNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PersonNotice) GetKind() PersonNotice_Kind {
@@ -872,7 +872,7 @@ type ActivityChanged struct {
 
 func (x *ActivityChanged) Reset() {
 	*x = ActivityChanged{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[14]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +884,7 @@ func (x *ActivityChanged) String() string {
 func (*ActivityChanged) ProtoMessage() {}
 
 func (x *ActivityChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[14]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +897,7 @@ func (x *ActivityChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityChanged.ProtoReflect.Descriptor instead.
 func (*ActivityChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ActivityChanged) GetUnread() uint32 {
@@ -936,7 +936,7 @@ type PostNotice struct {
 
 func (x *PostNotice) Reset() {
 	*x = PostNotice{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[15]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -948,7 +948,7 @@ func (x *PostNotice) String() string {
 func (*PostNotice) ProtoMessage() {}
 
 func (x *PostNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[15]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -961,7 +961,7 @@ func (x *PostNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostNotice.ProtoReflect.Descriptor instead.
 func (*PostNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PostNotice) GetConversationId() uint64 {
@@ -1045,7 +1045,7 @@ type UnseenAlerts struct {
 
 func (x *UnseenAlerts) Reset() {
 	*x = UnseenAlerts{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[16]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1057,7 +1057,7 @@ func (x *UnseenAlerts) String() string {
 func (*UnseenAlerts) ProtoMessage() {}
 
 func (x *UnseenAlerts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[16]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1070,7 +1070,7 @@ func (x *UnseenAlerts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenAlerts.ProtoReflect.Descriptor instead.
 func (*UnseenAlerts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UnseenAlerts) GetAlerts() []*UnseenAlerts_Alert {
@@ -1100,7 +1100,7 @@ type PostNotice_Cause struct {
 
 func (x *PostNotice_Cause) Reset() {
 	*x = PostNotice_Cause{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[17]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1112,7 +1112,7 @@ func (x *PostNotice_Cause) String() string {
 func (*PostNotice_Cause) ProtoMessage() {}
 
 func (x *PostNotice_Cause) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[17]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1125,7 +1125,7 @@ func (x *PostNotice_Cause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostNotice_Cause.ProtoReflect.Descriptor instead.
 func (*PostNotice_Cause) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{15, 0}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{15, 0}
 }
 
 func (x *PostNotice_Cause) GetWhy() PostNotice_Why {
@@ -1169,7 +1169,7 @@ type UnseenAlerts_Alert struct {
 
 func (x *UnseenAlerts_Alert) Reset() {
 	*x = UnseenAlerts_Alert{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[18]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1181,7 +1181,7 @@ func (x *UnseenAlerts_Alert) String() string {
 func (*UnseenAlerts_Alert) ProtoMessage() {}
 
 func (x *UnseenAlerts_Alert) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[18]
+	mi := &file_actors_feature_community_notices_notices_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1194,7 +1194,7 @@ func (x *UnseenAlerts_Alert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenAlerts_Alert.ProtoReflect.Descriptor instead.
 func (*UnseenAlerts_Alert) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{16, 0}
+	return file_actors_feature_community_notices_notices_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *UnseenAlerts_Alert) GetAt() int64 {
@@ -1232,11 +1232,11 @@ func (x *UnseenAlerts_Alert) GetMark() uint32 {
 	return 0
 }
 
-var File_actors_feature_notices_notices_proto protoreflect.FileDescriptor
+var File_actors_feature_community_notices_notices_proto protoreflect.FileDescriptor
 
-const file_actors_feature_notices_notices_proto_rawDesc = "" +
+const file_actors_feature_community_notices_notices_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/notices/notices.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x11\n" +
+	".actors/feature/community/notices/notices.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x11\n" +
 	"\x0fActivityRequest\"A\n" +
 	"\x10ActivityResponse\x12-\n" +
 	"\anotices\x18\x01 \x03(\v2\x13.kith.v1.PostNoticeR\anotices\"s\n" +
@@ -1353,20 +1353,20 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x0econtact joined\x1a1контакт зарегистрировался\"\x12联系人已加入Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_notices_notices_proto_rawDescOnce sync.Once
-	file_actors_feature_notices_notices_proto_rawDescData []byte
+	file_actors_feature_community_notices_notices_proto_rawDescOnce sync.Once
+	file_actors_feature_community_notices_notices_proto_rawDescData []byte
 )
 
-func file_actors_feature_notices_notices_proto_rawDescGZIP() []byte {
-	file_actors_feature_notices_notices_proto_rawDescOnce.Do(func() {
-		file_actors_feature_notices_notices_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_notices_notices_proto_rawDesc), len(file_actors_feature_notices_notices_proto_rawDesc)))
+func file_actors_feature_community_notices_notices_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_notices_notices_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_notices_notices_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_notices_notices_proto_rawDesc), len(file_actors_feature_community_notices_notices_proto_rawDesc)))
 	})
-	return file_actors_feature_notices_notices_proto_rawDescData
+	return file_actors_feature_community_notices_notices_proto_rawDescData
 }
 
-var file_actors_feature_notices_notices_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_notices_notices_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
-var file_actors_feature_notices_notices_proto_goTypes = []any{
+var file_actors_feature_community_notices_notices_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_community_notices_notices_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_actors_feature_community_notices_notices_proto_goTypes = []any{
 	(PersonNotice_Kind)(0),                // 0: kith.v1.PersonNotice.Kind
 	(PostNotice_Why)(0),                   // 1: kith.v1.PostNotice.Why
 	(*ActivityRequest)(nil),               // 2: kith.v1.ActivityRequest
@@ -1389,7 +1389,7 @@ var file_actors_feature_notices_notices_proto_goTypes = []any{
 	(*PostNotice_Cause)(nil),              // 19: kith.v1.PostNotice.Cause
 	(*UnseenAlerts_Alert)(nil),            // 20: kith.v1.UnseenAlerts.Alert
 }
-var file_actors_feature_notices_notices_proto_depIdxs = []int32{
+var file_actors_feature_community_notices_notices_proto_depIdxs = []int32{
 	17, // 0: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
 	1,  // 1: kith.v1.NotifyOfPostRequest.why:type_name -> kith.v1.PostNotice.Why
 	15, // 2: kith.v1.ListPersonNoticesResponse.notices:type_name -> kith.v1.PersonNotice
@@ -1421,9 +1421,9 @@ var file_actors_feature_notices_notices_proto_depIdxs = []int32{
 	0,  // [0:12] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_notices_notices_proto_init() }
-func file_actors_feature_notices_notices_proto_init() {
-	if File_actors_feature_notices_notices_proto != nil {
+func init() { file_actors_feature_community_notices_notices_proto_init() }
+func file_actors_feature_community_notices_notices_proto_init() {
+	if File_actors_feature_community_notices_notices_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1431,18 +1431,18 @@ func file_actors_feature_notices_notices_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_notices_notices_proto_rawDesc), len(file_actors_feature_notices_notices_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_notices_notices_proto_rawDesc), len(file_actors_feature_community_notices_notices_proto_rawDesc)),
 			NumEnums:      2,
 			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_notices_notices_proto_goTypes,
-		DependencyIndexes: file_actors_feature_notices_notices_proto_depIdxs,
-		EnumInfos:         file_actors_feature_notices_notices_proto_enumTypes,
-		MessageInfos:      file_actors_feature_notices_notices_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_notices_notices_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_notices_notices_proto_depIdxs,
+		EnumInfos:         file_actors_feature_community_notices_notices_proto_enumTypes,
+		MessageInfos:      file_actors_feature_community_notices_notices_proto_msgTypes,
 	}.Build()
-	File_actors_feature_notices_notices_proto = out.File
-	file_actors_feature_notices_notices_proto_goTypes = nil
-	file_actors_feature_notices_notices_proto_depIdxs = nil
+	File_actors_feature_community_notices_notices_proto = out.File
+	file_actors_feature_community_notices_notices_proto_goTypes = nil
+	file_actors_feature_community_notices_notices_proto_depIdxs = nil
 }

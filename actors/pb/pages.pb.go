@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/pages/pages.proto
+// source: actors/feature/community/pages/pages.proto
 
 package pb
 
@@ -30,7 +30,7 @@ type OpenPageRequest struct {
 
 func (x *OpenPageRequest) Reset() {
 	*x = OpenPageRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[0]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -42,7 +42,7 @@ func (x *OpenPageRequest) String() string {
 func (*OpenPageRequest) ProtoMessage() {}
 
 func (x *OpenPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[0]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,7 +55,7 @@ func (x *OpenPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenPageRequest.ProtoReflect.Descriptor instead.
 func (*OpenPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *OpenPageRequest) GetRequestId() string {
@@ -74,7 +74,7 @@ type OpenPageResponse struct {
 
 func (x *OpenPageResponse) Reset() {
 	*x = OpenPageResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[1]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -86,7 +86,7 @@ func (x *OpenPageResponse) String() string {
 func (*OpenPageResponse) ProtoMessage() {}
 
 func (x *OpenPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[1]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -99,7 +99,7 @@ func (x *OpenPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenPageResponse.ProtoReflect.Descriptor instead.
 func (*OpenPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *OpenPageResponse) GetConversationId() uint64 {
@@ -118,7 +118,7 @@ type GetPageRequest struct {
 
 func (x *GetPageRequest) Reset() {
 	*x = GetPageRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[2]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -130,7 +130,7 @@ func (x *GetPageRequest) String() string {
 func (*GetPageRequest) ProtoMessage() {}
 
 func (x *GetPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[2]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -143,7 +143,7 @@ func (x *GetPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPageRequest.ProtoReflect.Descriptor instead.
 func (*GetPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetPageRequest) GetUserId() string {
@@ -163,7 +163,7 @@ type GetPageResponse struct {
 
 func (x *GetPageResponse) Reset() {
 	*x = GetPageResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[3]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +175,7 @@ func (x *GetPageResponse) String() string {
 func (*GetPageResponse) ProtoMessage() {}
 
 func (x *GetPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[3]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +188,7 @@ func (x *GetPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPageResponse.ProtoReflect.Descriptor instead.
 func (*GetPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetPageResponse) GetConversationId() uint64 {
@@ -218,7 +218,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[4]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -230,7 +230,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[4]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -243,7 +243,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FollowRequest) GetRequestId() string {
@@ -276,7 +276,7 @@ type FollowResponse struct {
 
 func (x *FollowResponse) Reset() {
 	*x = FollowResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[5]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -288,7 +288,7 @@ func (x *FollowResponse) String() string {
 func (*FollowResponse) ProtoMessage() {}
 
 func (x *FollowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[5]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -301,7 +301,7 @@ func (x *FollowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowResponse.ProtoReflect.Descriptor instead.
 func (*FollowResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FollowResponse) GetConversationId() uint64 {
@@ -321,7 +321,7 @@ type UnfollowRequest struct {
 
 func (x *UnfollowRequest) Reset() {
 	*x = UnfollowRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[6]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -333,7 +333,7 @@ func (x *UnfollowRequest) String() string {
 func (*UnfollowRequest) ProtoMessage() {}
 
 func (x *UnfollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[6]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -346,7 +346,7 @@ func (x *UnfollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnfollowRequest.ProtoReflect.Descriptor instead.
 func (*UnfollowRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *UnfollowRequest) GetRequestId() string {
@@ -371,7 +371,7 @@ type UnfollowResponse struct {
 
 func (x *UnfollowResponse) Reset() {
 	*x = UnfollowResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[7]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -383,7 +383,7 @@ func (x *UnfollowResponse) String() string {
 func (*UnfollowResponse) ProtoMessage() {}
 
 func (x *UnfollowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[7]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -396,7 +396,7 @@ func (x *UnfollowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnfollowResponse.ProtoReflect.Descriptor instead.
 func (*UnfollowResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{7}
 }
 
 type ListFollowRequestsRequest struct {
@@ -409,7 +409,7 @@ type ListFollowRequestsRequest struct {
 
 func (x *ListFollowRequestsRequest) Reset() {
 	*x = ListFollowRequestsRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[8]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -421,7 +421,7 @@ func (x *ListFollowRequestsRequest) String() string {
 func (*ListFollowRequestsRequest) ProtoMessage() {}
 
 func (x *ListFollowRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[8]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -434,7 +434,7 @@ func (x *ListFollowRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFollowRequestsRequest.ProtoReflect.Descriptor instead.
 func (*ListFollowRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListFollowRequestsRequest) GetCursor() string {
@@ -461,7 +461,7 @@ type ListFollowRequestsResponse struct {
 
 func (x *ListFollowRequestsResponse) Reset() {
 	*x = ListFollowRequestsResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[9]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -473,7 +473,7 @@ func (x *ListFollowRequestsResponse) String() string {
 func (*ListFollowRequestsResponse) ProtoMessage() {}
 
 func (x *ListFollowRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[9]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -486,7 +486,7 @@ func (x *ListFollowRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFollowRequestsResponse.ProtoReflect.Descriptor instead.
 func (*ListFollowRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListFollowRequestsResponse) GetPeople() []*PendingFollower {
@@ -513,7 +513,7 @@ type AcceptFollowerRequest struct {
 
 func (x *AcceptFollowerRequest) Reset() {
 	*x = AcceptFollowerRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[10]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +525,7 @@ func (x *AcceptFollowerRequest) String() string {
 func (*AcceptFollowerRequest) ProtoMessage() {}
 
 func (x *AcceptFollowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[10]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +538,7 @@ func (x *AcceptFollowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptFollowerRequest.ProtoReflect.Descriptor instead.
 func (*AcceptFollowerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AcceptFollowerRequest) GetRequestId() string {
@@ -563,7 +563,7 @@ type AcceptFollowerResponse struct {
 
 func (x *AcceptFollowerResponse) Reset() {
 	*x = AcceptFollowerResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[11]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -575,7 +575,7 @@ func (x *AcceptFollowerResponse) String() string {
 func (*AcceptFollowerResponse) ProtoMessage() {}
 
 func (x *AcceptFollowerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[11]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -588,7 +588,7 @@ func (x *AcceptFollowerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptFollowerResponse.ProtoReflect.Descriptor instead.
 func (*AcceptFollowerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{11}
 }
 
 type DeclineFollowerRequest struct {
@@ -601,7 +601,7 @@ type DeclineFollowerRequest struct {
 
 func (x *DeclineFollowerRequest) Reset() {
 	*x = DeclineFollowerRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[12]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -613,7 +613,7 @@ func (x *DeclineFollowerRequest) String() string {
 func (*DeclineFollowerRequest) ProtoMessage() {}
 
 func (x *DeclineFollowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[12]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -626,7 +626,7 @@ func (x *DeclineFollowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineFollowerRequest.ProtoReflect.Descriptor instead.
 func (*DeclineFollowerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeclineFollowerRequest) GetRequestId() string {
@@ -651,7 +651,7 @@ type DeclineFollowerResponse struct {
 
 func (x *DeclineFollowerResponse) Reset() {
 	*x = DeclineFollowerResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[13]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -663,7 +663,7 @@ func (x *DeclineFollowerResponse) String() string {
 func (*DeclineFollowerResponse) ProtoMessage() {}
 
 func (x *DeclineFollowerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[13]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -676,7 +676,7 @@ func (x *DeclineFollowerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineFollowerResponse.ProtoReflect.Descriptor instead.
 func (*DeclineFollowerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{13}
 }
 
 type RemoveFollowerRequest struct {
@@ -689,7 +689,7 @@ type RemoveFollowerRequest struct {
 
 func (x *RemoveFollowerRequest) Reset() {
 	*x = RemoveFollowerRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[14]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -701,7 +701,7 @@ func (x *RemoveFollowerRequest) String() string {
 func (*RemoveFollowerRequest) ProtoMessage() {}
 
 func (x *RemoveFollowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[14]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -714,7 +714,7 @@ func (x *RemoveFollowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveFollowerRequest.ProtoReflect.Descriptor instead.
 func (*RemoveFollowerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveFollowerRequest) GetRequestId() string {
@@ -739,7 +739,7 @@ type RemoveFollowerResponse struct {
 
 func (x *RemoveFollowerResponse) Reset() {
 	*x = RemoveFollowerResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[15]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -751,7 +751,7 @@ func (x *RemoveFollowerResponse) String() string {
 func (*RemoveFollowerResponse) ProtoMessage() {}
 
 func (x *RemoveFollowerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[15]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -764,7 +764,7 @@ func (x *RemoveFollowerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveFollowerResponse.ProtoReflect.Descriptor instead.
 func (*RemoveFollowerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{15}
 }
 
 type ListFollowersRequest struct {
@@ -779,7 +779,7 @@ type ListFollowersRequest struct {
 
 func (x *ListFollowersRequest) Reset() {
 	*x = ListFollowersRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[16]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +791,7 @@ func (x *ListFollowersRequest) String() string {
 func (*ListFollowersRequest) ProtoMessage() {}
 
 func (x *ListFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[16]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +804,7 @@ func (x *ListFollowersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFollowersRequest.ProtoReflect.Descriptor instead.
 func (*ListFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListFollowersRequest) GetUserId() string {
@@ -845,7 +845,7 @@ type ListFollowersResponse struct {
 
 func (x *ListFollowersResponse) Reset() {
 	*x = ListFollowersResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[17]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -857,7 +857,7 @@ func (x *ListFollowersResponse) String() string {
 func (*ListFollowersResponse) ProtoMessage() {}
 
 func (x *ListFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[17]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -870,7 +870,7 @@ func (x *ListFollowersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFollowersResponse.ProtoReflect.Descriptor instead.
 func (*ListFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListFollowersResponse) GetUserIds() []string {
@@ -899,7 +899,7 @@ type ListFollowedRequest struct {
 
 func (x *ListFollowedRequest) Reset() {
 	*x = ListFollowedRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[18]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +911,7 @@ func (x *ListFollowedRequest) String() string {
 func (*ListFollowedRequest) ProtoMessage() {}
 
 func (x *ListFollowedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[18]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +924,7 @@ func (x *ListFollowedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFollowedRequest.ProtoReflect.Descriptor instead.
 func (*ListFollowedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListFollowedRequest) GetUserId() string {
@@ -965,7 +965,7 @@ type ListFollowedResponse struct {
 
 func (x *ListFollowedResponse) Reset() {
 	*x = ListFollowedResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[19]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -977,7 +977,7 @@ func (x *ListFollowedResponse) String() string {
 func (*ListFollowedResponse) ProtoMessage() {}
 
 func (x *ListFollowedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[19]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -990,7 +990,7 @@ func (x *ListFollowedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFollowedResponse.ProtoReflect.Descriptor instead.
 func (*ListFollowedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListFollowedResponse) GetUserIds() []string {
@@ -1018,7 +1018,7 @@ type CheckPageAccessRequest struct {
 
 func (x *CheckPageAccessRequest) Reset() {
 	*x = CheckPageAccessRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[20]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1030,7 +1030,7 @@ func (x *CheckPageAccessRequest) String() string {
 func (*CheckPageAccessRequest) ProtoMessage() {}
 
 func (x *CheckPageAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[20]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1043,7 +1043,7 @@ func (x *CheckPageAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPageAccessRequest.ProtoReflect.Descriptor instead.
 func (*CheckPageAccessRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CheckPageAccessRequest) GetUserId() string {
@@ -1079,7 +1079,7 @@ type CheckPageAccessResponse struct {
 
 func (x *CheckPageAccessResponse) Reset() {
 	*x = CheckPageAccessResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[21]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1091,7 +1091,7 @@ func (x *CheckPageAccessResponse) String() string {
 func (*CheckPageAccessResponse) ProtoMessage() {}
 
 func (x *CheckPageAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[21]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1104,7 +1104,7 @@ func (x *CheckPageAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPageAccessResponse.ProtoReflect.Descriptor instead.
 func (*CheckPageAccessResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CheckPageAccessResponse) GetFollows() bool {
@@ -1144,7 +1144,7 @@ type MaySeeFollowsRequest struct {
 
 func (x *MaySeeFollowsRequest) Reset() {
 	*x = MaySeeFollowsRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[22]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1156,7 +1156,7 @@ func (x *MaySeeFollowsRequest) String() string {
 func (*MaySeeFollowsRequest) ProtoMessage() {}
 
 func (x *MaySeeFollowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[22]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1169,7 +1169,7 @@ func (x *MaySeeFollowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySeeFollowsRequest.ProtoReflect.Descriptor instead.
 func (*MaySeeFollowsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MaySeeFollowsRequest) GetUserId() string {
@@ -1188,7 +1188,7 @@ type MaySeeFollowsResponse struct {
 
 func (x *MaySeeFollowsResponse) Reset() {
 	*x = MaySeeFollowsResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[23]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1200,7 +1200,7 @@ func (x *MaySeeFollowsResponse) String() string {
 func (*MaySeeFollowsResponse) ProtoMessage() {}
 
 func (x *MaySeeFollowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[23]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1213,7 +1213,7 @@ func (x *MaySeeFollowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySeeFollowsResponse.ProtoReflect.Descriptor instead.
 func (*MaySeeFollowsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MaySeeFollowsResponse) GetYes() bool {
@@ -1232,7 +1232,7 @@ type HasBlockedRequest struct {
 
 func (x *HasBlockedRequest) Reset() {
 	*x = HasBlockedRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[24]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1244,7 +1244,7 @@ func (x *HasBlockedRequest) String() string {
 func (*HasBlockedRequest) ProtoMessage() {}
 
 func (x *HasBlockedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[24]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1257,7 @@ func (x *HasBlockedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasBlockedRequest.ProtoReflect.Descriptor instead.
 func (*HasBlockedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HasBlockedRequest) GetUserId() string {
@@ -1276,7 +1276,7 @@ type HasBlockedResponse struct {
 
 func (x *HasBlockedResponse) Reset() {
 	*x = HasBlockedResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[25]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1288,7 +1288,7 @@ func (x *HasBlockedResponse) String() string {
 func (*HasBlockedResponse) ProtoMessage() {}
 
 func (x *HasBlockedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[25]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1301,7 +1301,7 @@ func (x *HasBlockedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasBlockedResponse.ProtoReflect.Descriptor instead.
 func (*HasBlockedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HasBlockedResponse) GetYes() bool {
@@ -1321,7 +1321,7 @@ type LinkPageRequest struct {
 
 func (x *LinkPageRequest) Reset() {
 	*x = LinkPageRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[26]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1333,7 @@ func (x *LinkPageRequest) String() string {
 func (*LinkPageRequest) ProtoMessage() {}
 
 func (x *LinkPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[26]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1346,7 @@ func (x *LinkPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPageRequest.ProtoReflect.Descriptor instead.
 func (*LinkPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LinkPageRequest) GetUserId() string {
@@ -1371,7 +1371,7 @@ type LinkPageResponse struct {
 
 func (x *LinkPageResponse) Reset() {
 	*x = LinkPageResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[27]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1383,7 +1383,7 @@ func (x *LinkPageResponse) String() string {
 func (*LinkPageResponse) ProtoMessage() {}
 
 func (x *LinkPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[27]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1396,7 +1396,7 @@ func (x *LinkPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPageResponse.ProtoReflect.Descriptor instead.
 func (*LinkPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{27}
 }
 
 type ApplyPageBlockRequest struct {
@@ -1409,7 +1409,7 @@ type ApplyPageBlockRequest struct {
 
 func (x *ApplyPageBlockRequest) Reset() {
 	*x = ApplyPageBlockRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[28]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1421,7 +1421,7 @@ func (x *ApplyPageBlockRequest) String() string {
 func (*ApplyPageBlockRequest) ProtoMessage() {}
 
 func (x *ApplyPageBlockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[28]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1434,7 +1434,7 @@ func (x *ApplyPageBlockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPageBlockRequest.ProtoReflect.Descriptor instead.
 func (*ApplyPageBlockRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ApplyPageBlockRequest) GetOwner() string {
@@ -1459,7 +1459,7 @@ type ApplyPageBlockResponse struct {
 
 func (x *ApplyPageBlockResponse) Reset() {
 	*x = ApplyPageBlockResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[29]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1471,7 @@ func (x *ApplyPageBlockResponse) String() string {
 func (*ApplyPageBlockResponse) ProtoMessage() {}
 
 func (x *ApplyPageBlockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[29]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1484,7 @@ func (x *ApplyPageBlockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPageBlockResponse.ProtoReflect.Descriptor instead.
 func (*ApplyPageBlockResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{29}
 }
 
 type ReviewFollowersRequest struct {
@@ -1497,7 +1497,7 @@ type ReviewFollowersRequest struct {
 
 func (x *ReviewFollowersRequest) Reset() {
 	*x = ReviewFollowersRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1509,7 @@ func (x *ReviewFollowersRequest) String() string {
 func (*ReviewFollowersRequest) ProtoMessage() {}
 
 func (x *ReviewFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1522,7 @@ func (x *ReviewFollowersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFollowersRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReviewFollowersRequest) GetFollowers() bool {
@@ -1547,7 +1547,7 @@ type ReviewFollowersResponse struct {
 
 func (x *ReviewFollowersResponse) Reset() {
 	*x = ReviewFollowersResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1559,7 @@ func (x *ReviewFollowersResponse) String() string {
 func (*ReviewFollowersResponse) ProtoMessage() {}
 
 func (x *ReviewFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1572,7 @@ func (x *ReviewFollowersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFollowersResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{31}
 }
 
 type CountFollowersRequest struct {
@@ -1583,7 +1583,7 @@ type CountFollowersRequest struct {
 
 func (x *CountFollowersRequest) Reset() {
 	*x = CountFollowersRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1595,7 @@ func (x *CountFollowersRequest) String() string {
 func (*CountFollowersRequest) ProtoMessage() {}
 
 func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1608,7 @@ func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersRequest.ProtoReflect.Descriptor instead.
 func (*CountFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{32}
 }
 
 type CountFollowersResponse struct {
@@ -1619,7 +1619,7 @@ type CountFollowersResponse struct {
 
 func (x *CountFollowersResponse) Reset() {
 	*x = CountFollowersResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1631,7 +1631,7 @@ func (x *CountFollowersResponse) String() string {
 func (*CountFollowersResponse) ProtoMessage() {}
 
 func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1644,7 +1644,7 @@ func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersResponse.ProtoReflect.Descriptor instead.
 func (*CountFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{33}
 }
 
 type FollowersCountedRequest struct {
@@ -1657,7 +1657,7 @@ type FollowersCountedRequest struct {
 
 func (x *FollowersCountedRequest) Reset() {
 	*x = FollowersCountedRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1669,7 +1669,7 @@ func (x *FollowersCountedRequest) String() string {
 func (*FollowersCountedRequest) ProtoMessage() {}
 
 func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1682,7 +1682,7 @@ func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedRequest.ProtoReflect.Descriptor instead.
 func (*FollowersCountedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FollowersCountedRequest) GetFollowers() uint32 {
@@ -1707,7 +1707,7 @@ type FollowersCountedResponse struct {
 
 func (x *FollowersCountedResponse) Reset() {
 	*x = FollowersCountedResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1719,7 @@ func (x *FollowersCountedResponse) String() string {
 func (*FollowersCountedResponse) ProtoMessage() {}
 
 func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1732,7 @@ func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedResponse.ProtoReflect.Descriptor instead.
 func (*FollowersCountedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{35}
 }
 
 // PageOpened is the first event of a page.
@@ -1745,7 +1745,7 @@ type PageOpened struct {
 
 func (x *PageOpened) Reset() {
 	*x = PageOpened{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1757,7 +1757,7 @@ func (x *PageOpened) String() string {
 func (*PageOpened) ProtoMessage() {}
 
 func (x *PageOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1770,7 +1770,7 @@ func (x *PageOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageOpened.ProtoReflect.Descriptor instead.
 func (*PageOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PageOpened) GetUserId() string {
@@ -1792,7 +1792,7 @@ type FollowersChanged struct {
 
 func (x *FollowersChanged) Reset() {
 	*x = FollowersChanged{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1804,7 +1804,7 @@ func (x *FollowersChanged) String() string {
 func (*FollowersChanged) ProtoMessage() {}
 
 func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1817,7 +1817,7 @@ func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersChanged.ProtoReflect.Descriptor instead.
 func (*FollowersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FollowersChanged) GetFollowers() uint32 {
@@ -1846,7 +1846,7 @@ type PendingFollower struct {
 
 func (x *PendingFollower) Reset() {
 	*x = PendingFollower{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1858,7 +1858,7 @@ func (x *PendingFollower) String() string {
 func (*PendingFollower) ProtoMessage() {}
 
 func (x *PendingFollower) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,7 +1871,7 @@ func (x *PendingFollower) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingFollower.ProtoReflect.Descriptor instead.
 func (*PendingFollower) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PendingFollower) GetUserId() string {
@@ -1900,7 +1900,7 @@ type PageAccess struct {
 
 func (x *PageAccess) Reset() {
 	*x = PageAccess{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1912,7 +1912,7 @@ func (x *PageAccess) String() string {
 func (*PageAccess) ProtoMessage() {}
 
 func (x *PageAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1925,7 +1925,7 @@ func (x *PageAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageAccess.ProtoReflect.Descriptor instead.
 func (*PageAccess) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PageAccess) GetAsked() bool {
@@ -1959,7 +1959,7 @@ type PageBlockCount struct {
 
 func (x *PageBlockCount) Reset() {
 	*x = PageBlockCount{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +1971,7 @@ func (x *PageBlockCount) String() string {
 func (*PageBlockCount) ProtoMessage() {}
 
 func (x *PageBlockCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +1984,7 @@ func (x *PageBlockCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageBlockCount.ProtoReflect.Descriptor instead.
 func (*PageBlockCount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PageBlockCount) GetCount() uint32 {
@@ -2004,7 +2004,7 @@ type FollowedPerson struct {
 
 func (x *FollowedPerson) Reset() {
 	*x = FollowedPerson{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2016,7 @@ func (x *FollowedPerson) String() string {
 func (*FollowedPerson) ProtoMessage() {}
 
 func (x *FollowedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2029,7 @@ func (x *FollowedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowedPerson.ProtoReflect.Descriptor instead.
 func (*FollowedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FollowedPerson) GetUserId() string {
@@ -2051,7 +2051,7 @@ type FollowCounts struct {
 
 func (x *FollowCounts) Reset() {
 	*x = FollowCounts{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2063,7 @@ func (x *FollowCounts) String() string {
 func (*FollowCounts) ProtoMessage() {}
 
 func (x *FollowCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
+	mi := &file_actors_feature_community_pages_pages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2076,7 +2076,7 @@ func (x *FollowCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowCounts.ProtoReflect.Descriptor instead.
 func (*FollowCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_community_pages_pages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FollowCounts) GetFollowers() uint32 {
@@ -2100,11 +2100,11 @@ func (x *FollowCounts) GetFollowed() uint32 {
 	return 0
 }
 
-var File_actors_feature_pages_pages_proto protoreflect.FileDescriptor
+var File_actors_feature_community_pages_pages_proto protoreflect.FileDescriptor
 
-const file_actors_feature_pages_pages_proto_rawDesc = "" +
+const file_actors_feature_community_pages_pages_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/pages/pages.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"0\n" +
+	"*actors/feature/community/pages/pages.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"0\n" +
 	"\x0fOpenPageRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\";\n" +
@@ -2252,19 +2252,19 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_pages_pages_proto_rawDescOnce sync.Once
-	file_actors_feature_pages_pages_proto_rawDescData []byte
+	file_actors_feature_community_pages_pages_proto_rawDescOnce sync.Once
+	file_actors_feature_community_pages_pages_proto_rawDescData []byte
 )
 
-func file_actors_feature_pages_pages_proto_rawDescGZIP() []byte {
-	file_actors_feature_pages_pages_proto_rawDescOnce.Do(func() {
-		file_actors_feature_pages_pages_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_pages_pages_proto_rawDesc), len(file_actors_feature_pages_pages_proto_rawDesc)))
+func file_actors_feature_community_pages_pages_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_pages_pages_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_pages_pages_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_pages_pages_proto_rawDesc), len(file_actors_feature_community_pages_pages_proto_rawDesc)))
 	})
-	return file_actors_feature_pages_pages_proto_rawDescData
+	return file_actors_feature_community_pages_pages_proto_rawDescData
 }
 
-var file_actors_feature_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
-var file_actors_feature_pages_pages_proto_goTypes = []any{
+var file_actors_feature_community_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_actors_feature_community_pages_pages_proto_goTypes = []any{
 	(*OpenPageRequest)(nil),            // 0: kith.v1.OpenPageRequest
 	(*OpenPageResponse)(nil),           // 1: kith.v1.OpenPageResponse
 	(*GetPageRequest)(nil),             // 2: kith.v1.GetPageRequest
@@ -2309,7 +2309,7 @@ var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*FollowedPerson)(nil),             // 41: kith.v1.FollowedPerson
 	(*FollowCounts)(nil),               // 42: kith.v1.FollowCounts
 }
-var file_actors_feature_pages_pages_proto_depIdxs = []int32{
+var file_actors_feature_community_pages_pages_proto_depIdxs = []int32{
 	38, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.PendingFollower
 	0,  // 1: kith.v1.Pages.Open:input_type -> kith.v1.OpenPageRequest
 	2,  // 2: kith.v1.Pages.Get:input_type -> kith.v1.GetPageRequest
@@ -2354,9 +2354,9 @@ var file_actors_feature_pages_pages_proto_depIdxs = []int32{
 	0,  // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_pages_pages_proto_init() }
-func file_actors_feature_pages_pages_proto_init() {
-	if File_actors_feature_pages_pages_proto != nil {
+func init() { file_actors_feature_community_pages_pages_proto_init() }
+func file_actors_feature_community_pages_pages_proto_init() {
+	if File_actors_feature_community_pages_pages_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -2364,17 +2364,17 @@ func file_actors_feature_pages_pages_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_pages_pages_proto_rawDesc), len(file_actors_feature_pages_pages_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_pages_pages_proto_rawDesc), len(file_actors_feature_community_pages_pages_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_pages_pages_proto_goTypes,
-		DependencyIndexes: file_actors_feature_pages_pages_proto_depIdxs,
-		MessageInfos:      file_actors_feature_pages_pages_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_pages_pages_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_pages_pages_proto_depIdxs,
+		MessageInfos:      file_actors_feature_community_pages_pages_proto_msgTypes,
 	}.Build()
-	File_actors_feature_pages_pages_proto = out.File
-	file_actors_feature_pages_pages_proto_goTypes = nil
-	file_actors_feature_pages_pages_proto_depIdxs = nil
+	File_actors_feature_community_pages_pages_proto = out.File
+	file_actors_feature_community_pages_pages_proto_goTypes = nil
+	file_actors_feature_community_pages_pages_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/payments/payments.proto
+// source: actors/feature/billing/payments/payments.proto
 
 package pb
 
@@ -72,11 +72,11 @@ func (x Order_State) String() string {
 }
 
 func (Order_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_payments_payments_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_billing_payments_payments_proto_enumTypes[0].Descriptor()
 }
 
 func (Order_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_payments_payments_proto_enumTypes[0]
+	return &file_actors_feature_billing_payments_payments_proto_enumTypes[0]
 }
 
 func (x Order_State) Number() protoreflect.EnumNumber {
@@ -85,7 +85,7 @@ func (x Order_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Order_State.Descriptor instead.
 func (Order_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{3, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{3, 0}
 }
 
 // A Failure explains CANCELING and FAILED. The buyer is not charged, except possibly for RESULT_UNKNOWN.
@@ -131,11 +131,11 @@ func (x Order_Failure) String() string {
 }
 
 func (Order_Failure) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_payments_payments_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_billing_payments_payments_proto_enumTypes[1].Descriptor()
 }
 
 func (Order_Failure) Type() protoreflect.EnumType {
-	return &file_actors_feature_payments_payments_proto_enumTypes[1]
+	return &file_actors_feature_billing_payments_payments_proto_enumTypes[1]
 }
 
 func (x Order_Failure) Number() protoreflect.EnumNumber {
@@ -144,7 +144,7 @@ func (x Order_Failure) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Order_Failure.Descriptor instead.
 func (Order_Failure) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{3, 1}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{3, 1}
 }
 
 type PaymentJob_Action int32
@@ -186,11 +186,11 @@ func (x PaymentJob_Action) String() string {
 }
 
 func (PaymentJob_Action) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_payments_payments_proto_enumTypes[2].Descriptor()
+	return file_actors_feature_billing_payments_payments_proto_enumTypes[2].Descriptor()
 }
 
 func (PaymentJob_Action) Type() protoreflect.EnumType {
-	return &file_actors_feature_payments_payments_proto_enumTypes[2]
+	return &file_actors_feature_billing_payments_payments_proto_enumTypes[2]
 }
 
 func (x PaymentJob_Action) Number() protoreflect.EnumNumber {
@@ -199,7 +199,7 @@ func (x PaymentJob_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PaymentJob_Action.Descriptor instead.
 func (PaymentJob_Action) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{33, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{33, 0}
 }
 
 type ReportPaymentRequest_Status int32
@@ -238,11 +238,11 @@ func (x ReportPaymentRequest_Status) String() string {
 }
 
 func (ReportPaymentRequest_Status) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_payments_payments_proto_enumTypes[3].Descriptor()
+	return file_actors_feature_billing_payments_payments_proto_enumTypes[3].Descriptor()
 }
 
 func (ReportPaymentRequest_Status) Type() protoreflect.EnumType {
-	return &file_actors_feature_payments_payments_proto_enumTypes[3]
+	return &file_actors_feature_billing_payments_payments_proto_enumTypes[3]
 }
 
 func (x ReportPaymentRequest_Status) Number() protoreflect.EnumNumber {
@@ -251,7 +251,7 @@ func (x ReportPaymentRequest_Status) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReportPaymentRequest_Status.Descriptor instead.
 func (ReportPaymentRequest_Status) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{34, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{34, 0}
 }
 
 type PaymentCustomer_Status int32
@@ -293,11 +293,11 @@ func (x PaymentCustomer_Status) String() string {
 }
 
 func (PaymentCustomer_Status) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_payments_payments_proto_enumTypes[4].Descriptor()
+	return file_actors_feature_billing_payments_payments_proto_enumTypes[4].Descriptor()
 }
 
 func (PaymentCustomer_Status) Type() protoreflect.EnumType {
-	return &file_actors_feature_payments_payments_proto_enumTypes[4]
+	return &file_actors_feature_billing_payments_payments_proto_enumTypes[4]
 }
 
 func (x PaymentCustomer_Status) Number() protoreflect.EnumNumber {
@@ -306,7 +306,7 @@ func (x PaymentCustomer_Status) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PaymentCustomer_Status.Descriptor instead.
 func (PaymentCustomer_Status) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{56, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{56, 0}
 }
 
 // OrderInfo contains the details that a buyer gives to a seller. Each has up to 128 characters.
@@ -322,7 +322,7 @@ type OrderInfo struct {
 
 func (x *OrderInfo) Reset() {
 	*x = OrderInfo{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[0]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -334,7 +334,7 @@ func (x *OrderInfo) String() string {
 func (*OrderInfo) ProtoMessage() {}
 
 func (x *OrderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[0]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -347,7 +347,7 @@ func (x *OrderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderInfo.ProtoReflect.Descriptor instead.
 func (*OrderInfo) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *OrderInfo) GetName() string {
@@ -393,7 +393,7 @@ type ShippingAddress struct {
 
 func (x *ShippingAddress) Reset() {
 	*x = ShippingAddress{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[1]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -405,7 +405,7 @@ func (x *ShippingAddress) String() string {
 func (*ShippingAddress) ProtoMessage() {}
 
 func (x *ShippingAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[1]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -418,7 +418,7 @@ func (x *ShippingAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShippingAddress.ProtoReflect.Descriptor instead.
 func (*ShippingAddress) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ShippingAddress) GetCountryCode() string {
@@ -475,7 +475,7 @@ type ShippingOption struct {
 
 func (x *ShippingOption) Reset() {
 	*x = ShippingOption{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[2]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +487,7 @@ func (x *ShippingOption) String() string {
 func (*ShippingOption) ProtoMessage() {}
 
 func (x *ShippingOption) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[2]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +500,7 @@ func (x *ShippingOption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShippingOption.ProtoReflect.Descriptor instead.
 func (*ShippingOption) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ShippingOption) GetId() string {
@@ -540,7 +540,7 @@ type Order struct {
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[3]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -552,7 +552,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[3]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -565,7 +565,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Order) GetOrderId() string {
@@ -627,7 +627,7 @@ type PaymentFormRequest struct {
 
 func (x *PaymentFormRequest) Reset() {
 	*x = PaymentFormRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[4]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -639,7 +639,7 @@ func (x *PaymentFormRequest) String() string {
 func (*PaymentFormRequest) ProtoMessage() {}
 
 func (x *PaymentFormRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[4]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -652,7 +652,7 @@ func (x *PaymentFormRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentFormRequest.ProtoReflect.Descriptor instead.
 func (*PaymentFormRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PaymentFormRequest) GetConversationId() uint64 {
@@ -681,7 +681,7 @@ type PaymentFormResponse struct {
 
 func (x *PaymentFormResponse) Reset() {
 	*x = PaymentFormResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[5]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -693,7 +693,7 @@ func (x *PaymentFormResponse) String() string {
 func (*PaymentFormResponse) ProtoMessage() {}
 
 func (x *PaymentFormResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[5]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -706,7 +706,7 @@ func (x *PaymentFormResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentFormResponse.ProtoReflect.Descriptor instead.
 func (*PaymentFormResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PaymentFormResponse) GetInvoice() *Invoice {
@@ -750,7 +750,7 @@ type BeginPaymentRequest struct {
 
 func (x *BeginPaymentRequest) Reset() {
 	*x = BeginPaymentRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[6]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -762,7 +762,7 @@ func (x *BeginPaymentRequest) String() string {
 func (*BeginPaymentRequest) ProtoMessage() {}
 
 func (x *BeginPaymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[6]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -775,7 +775,7 @@ func (x *BeginPaymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginPaymentRequest.ProtoReflect.Descriptor instead.
 func (*BeginPaymentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *BeginPaymentRequest) GetConversationId() uint64 {
@@ -815,7 +815,7 @@ type BeginPaymentResponse struct {
 
 func (x *BeginPaymentResponse) Reset() {
 	*x = BeginPaymentResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[7]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +827,7 @@ func (x *BeginPaymentResponse) String() string {
 func (*BeginPaymentResponse) ProtoMessage() {}
 
 func (x *BeginPaymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[7]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +840,7 @@ func (x *BeginPaymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginPaymentResponse.ProtoReflect.Descriptor instead.
 func (*BeginPaymentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *BeginPaymentResponse) GetOrder() *Order {
@@ -860,7 +860,7 @@ type PaymentCheckoutRequest struct {
 
 func (x *PaymentCheckoutRequest) Reset() {
 	*x = PaymentCheckoutRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[8]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +872,7 @@ func (x *PaymentCheckoutRequest) String() string {
 func (*PaymentCheckoutRequest) ProtoMessage() {}
 
 func (x *PaymentCheckoutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[8]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +885,7 @@ func (x *PaymentCheckoutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentCheckoutRequest.ProtoReflect.Descriptor instead.
 func (*PaymentCheckoutRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PaymentCheckoutRequest) GetOrderId() string {
@@ -911,7 +911,7 @@ type PaymentCheckoutResponse struct {
 
 func (x *PaymentCheckoutResponse) Reset() {
 	*x = PaymentCheckoutResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[9]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -923,7 +923,7 @@ func (x *PaymentCheckoutResponse) String() string {
 func (*PaymentCheckoutResponse) ProtoMessage() {}
 
 func (x *PaymentCheckoutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[9]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -936,7 +936,7 @@ func (x *PaymentCheckoutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentCheckoutResponse.ProtoReflect.Descriptor instead.
 func (*PaymentCheckoutResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PaymentCheckoutResponse) GetUrl() string {
@@ -955,7 +955,7 @@ type GetPaymentOrderRequest struct {
 
 func (x *GetPaymentOrderRequest) Reset() {
 	*x = GetPaymentOrderRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[10]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +967,7 @@ func (x *GetPaymentOrderRequest) String() string {
 func (*GetPaymentOrderRequest) ProtoMessage() {}
 
 func (x *GetPaymentOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[10]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +980,7 @@ func (x *GetPaymentOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPaymentOrderRequest.ProtoReflect.Descriptor instead.
 func (*GetPaymentOrderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetPaymentOrderRequest) GetOrderId() string {
@@ -999,7 +999,7 @@ type GetPaymentOrderResponse struct {
 
 func (x *GetPaymentOrderResponse) Reset() {
 	*x = GetPaymentOrderResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[11]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1011,7 +1011,7 @@ func (x *GetPaymentOrderResponse) String() string {
 func (*GetPaymentOrderResponse) ProtoMessage() {}
 
 func (x *GetPaymentOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[11]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1024,7 @@ func (x *GetPaymentOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPaymentOrderResponse.ProtoReflect.Descriptor instead.
 func (*GetPaymentOrderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetPaymentOrderResponse) GetOrder() *Order {
@@ -1042,7 +1042,7 @@ type SavedPaymentDataRequest struct {
 
 func (x *SavedPaymentDataRequest) Reset() {
 	*x = SavedPaymentDataRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[12]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1054,7 @@ func (x *SavedPaymentDataRequest) String() string {
 func (*SavedPaymentDataRequest) ProtoMessage() {}
 
 func (x *SavedPaymentDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[12]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1067,7 @@ func (x *SavedPaymentDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SavedPaymentDataRequest.ProtoReflect.Descriptor instead.
 func (*SavedPaymentDataRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{12}
 }
 
 type SavedPaymentDataResponse struct {
@@ -1080,7 +1080,7 @@ type SavedPaymentDataResponse struct {
 
 func (x *SavedPaymentDataResponse) Reset() {
 	*x = SavedPaymentDataResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[13]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1092,7 +1092,7 @@ func (x *SavedPaymentDataResponse) String() string {
 func (*SavedPaymentDataResponse) ProtoMessage() {}
 
 func (x *SavedPaymentDataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[13]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1105,7 +1105,7 @@ func (x *SavedPaymentDataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SavedPaymentDataResponse.ProtoReflect.Descriptor instead.
 func (*SavedPaymentDataResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SavedPaymentDataResponse) GetOrderInfo() *OrderInfo {
@@ -1130,7 +1130,7 @@ type ForgetPaymentDataRequest struct {
 
 func (x *ForgetPaymentDataRequest) Reset() {
 	*x = ForgetPaymentDataRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[14]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1142,7 @@ func (x *ForgetPaymentDataRequest) String() string {
 func (*ForgetPaymentDataRequest) ProtoMessage() {}
 
 func (x *ForgetPaymentDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[14]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1155,7 @@ func (x *ForgetPaymentDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetPaymentDataRequest.ProtoReflect.Descriptor instead.
 func (*ForgetPaymentDataRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{14}
 }
 
 type ForgetPaymentDataResponse struct {
@@ -1166,7 +1166,7 @@ type ForgetPaymentDataResponse struct {
 
 func (x *ForgetPaymentDataResponse) Reset() {
 	*x = ForgetPaymentDataResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[15]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1178,7 +1178,7 @@ func (x *ForgetPaymentDataResponse) String() string {
 func (*ForgetPaymentDataResponse) ProtoMessage() {}
 
 func (x *ForgetPaymentDataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[15]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1191,7 +1191,7 @@ func (x *ForgetPaymentDataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetPaymentDataResponse.ProtoReflect.Descriptor instead.
 func (*ForgetPaymentDataResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{15}
 }
 
 type SetPaymentProviderRequest struct {
@@ -1206,7 +1206,7 @@ type SetPaymentProviderRequest struct {
 
 func (x *SetPaymentProviderRequest) Reset() {
 	*x = SetPaymentProviderRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[16]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1218,7 @@ func (x *SetPaymentProviderRequest) String() string {
 func (*SetPaymentProviderRequest) ProtoMessage() {}
 
 func (x *SetPaymentProviderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[16]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1231,7 @@ func (x *SetPaymentProviderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPaymentProviderRequest.ProtoReflect.Descriptor instead.
 func (*SetPaymentProviderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetPaymentProviderRequest) GetBotId() string {
@@ -1264,7 +1264,7 @@ type GetPaymentProviderRequest struct {
 
 func (x *GetPaymentProviderRequest) Reset() {
 	*x = GetPaymentProviderRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[17]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1276,7 @@ func (x *GetPaymentProviderRequest) String() string {
 func (*GetPaymentProviderRequest) ProtoMessage() {}
 
 func (x *GetPaymentProviderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[17]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1289,7 @@ func (x *GetPaymentProviderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPaymentProviderRequest.ProtoReflect.Descriptor instead.
 func (*GetPaymentProviderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetPaymentProviderRequest) GetBotId() string {
@@ -1313,7 +1313,7 @@ type PaymentProviderInfo struct {
 
 func (x *PaymentProviderInfo) Reset() {
 	*x = PaymentProviderInfo{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[18]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1325,7 +1325,7 @@ func (x *PaymentProviderInfo) String() string {
 func (*PaymentProviderInfo) ProtoMessage() {}
 
 func (x *PaymentProviderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[18]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1338,7 +1338,7 @@ func (x *PaymentProviderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentProviderInfo.ProtoReflect.Descriptor instead.
 func (*PaymentProviderInfo) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PaymentProviderInfo) GetEnabled() bool {
@@ -1388,7 +1388,7 @@ type MerchantAccount struct {
 
 func (x *MerchantAccount) Reset() {
 	*x = MerchantAccount{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[19]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1400,7 @@ func (x *MerchantAccount) String() string {
 func (*MerchantAccount) ProtoMessage() {}
 
 func (x *MerchantAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[19]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1413,7 @@ func (x *MerchantAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MerchantAccount.ProtoReflect.Descriptor instead.
 func (*MerchantAccount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MerchantAccount) GetKey() string {
@@ -1448,7 +1448,7 @@ type PrepareInvoiceRequest struct {
 
 func (x *PrepareInvoiceRequest) Reset() {
 	*x = PrepareInvoiceRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[20]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1460,7 +1460,7 @@ func (x *PrepareInvoiceRequest) String() string {
 func (*PrepareInvoiceRequest) ProtoMessage() {}
 
 func (x *PrepareInvoiceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[20]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1473,7 +1473,7 @@ func (x *PrepareInvoiceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrepareInvoiceRequest.ProtoReflect.Descriptor instead.
 func (*PrepareInvoiceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PrepareInvoiceRequest) GetInvoice() *Invoice {
@@ -1507,7 +1507,7 @@ type ReadInvoiceRequest struct {
 
 func (x *ReadInvoiceRequest) Reset() {
 	*x = ReadInvoiceRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[21]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +1519,7 @@ func (x *ReadInvoiceRequest) String() string {
 func (*ReadInvoiceRequest) ProtoMessage() {}
 
 func (x *ReadInvoiceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[21]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +1532,7 @@ func (x *ReadInvoiceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadInvoiceRequest.ProtoReflect.Descriptor instead.
 func (*ReadInvoiceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReadInvoiceRequest) GetConversationId() uint64 {
@@ -1558,7 +1558,7 @@ type MerchantRequest struct {
 
 func (x *MerchantRequest) Reset() {
 	*x = MerchantRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[22]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1570,7 @@ func (x *MerchantRequest) String() string {
 func (*MerchantRequest) ProtoMessage() {}
 
 func (x *MerchantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[22]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1583,7 @@ func (x *MerchantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MerchantRequest.ProtoReflect.Descriptor instead.
 func (*MerchantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MerchantRequest) GetBot() uint64 {
@@ -1602,7 +1602,7 @@ type PrepareCheckoutRequest struct {
 
 func (x *PrepareCheckoutRequest) Reset() {
 	*x = PrepareCheckoutRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[23]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1614,7 +1614,7 @@ func (x *PrepareCheckoutRequest) String() string {
 func (*PrepareCheckoutRequest) ProtoMessage() {}
 
 func (x *PrepareCheckoutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[23]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1627,7 +1627,7 @@ func (x *PrepareCheckoutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrepareCheckoutRequest.ProtoReflect.Descriptor instead.
 func (*PrepareCheckoutRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PrepareCheckoutRequest) GetCheckout() *PaymentCheckoutRequest {
@@ -1654,7 +1654,7 @@ type PrepareCheckoutResponse struct {
 
 func (x *PrepareCheckoutResponse) Reset() {
 	*x = PrepareCheckoutResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[24]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1666,7 +1666,7 @@ func (x *PrepareCheckoutResponse) String() string {
 func (*PrepareCheckoutResponse) ProtoMessage() {}
 
 func (x *PrepareCheckoutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[24]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1679,7 +1679,7 @@ func (x *PrepareCheckoutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrepareCheckoutResponse.ProtoReflect.Descriptor instead.
 func (*PrepareCheckoutResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PrepareCheckoutResponse) GetUrl() string {
@@ -1757,7 +1757,7 @@ type RecordCheckoutRequest struct {
 
 func (x *RecordCheckoutRequest) Reset() {
 	*x = RecordCheckoutRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[25]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +1769,7 @@ func (x *RecordCheckoutRequest) String() string {
 func (*RecordCheckoutRequest) ProtoMessage() {}
 
 func (x *RecordCheckoutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[25]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1782,7 @@ func (x *RecordCheckoutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCheckoutRequest.ProtoReflect.Descriptor instead.
 func (*RecordCheckoutRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RecordCheckoutRequest) GetCheckout() *PaymentCheckoutRequest {
@@ -1823,7 +1823,7 @@ type SellerOrderRequest struct {
 
 func (x *SellerOrderRequest) Reset() {
 	*x = SellerOrderRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[26]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1835,7 +1835,7 @@ func (x *SellerOrderRequest) String() string {
 func (*SellerOrderRequest) ProtoMessage() {}
 
 func (x *SellerOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[26]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1848,7 +1848,7 @@ func (x *SellerOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellerOrderRequest.ProtoReflect.Descriptor instead.
 func (*SellerOrderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SellerOrderRequest) GetWallet() uint64 {
@@ -1880,7 +1880,7 @@ type SellerOrderResponse struct {
 
 func (x *SellerOrderResponse) Reset() {
 	*x = SellerOrderResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[27]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1892,7 +1892,7 @@ func (x *SellerOrderResponse) String() string {
 func (*SellerOrderResponse) ProtoMessage() {}
 
 func (x *SellerOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[27]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1905,7 +1905,7 @@ func (x *SellerOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellerOrderResponse.ProtoReflect.Descriptor instead.
 func (*SellerOrderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SellerOrderResponse) GetState() Order_State {
@@ -1971,7 +1971,7 @@ type AnswerOrderRequest struct {
 
 func (x *AnswerOrderRequest) Reset() {
 	*x = AnswerOrderRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[28]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1983,7 +1983,7 @@ func (x *AnswerOrderRequest) String() string {
 func (*AnswerOrderRequest) ProtoMessage() {}
 
 func (x *AnswerOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[28]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1996,7 +1996,7 @@ func (x *AnswerOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerOrderRequest.ProtoReflect.Descriptor instead.
 func (*AnswerOrderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AnswerOrderRequest) GetWallet() uint64 {
@@ -2049,7 +2049,7 @@ type AnswerOrderResponse struct {
 
 func (x *AnswerOrderResponse) Reset() {
 	*x = AnswerOrderResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[29]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2061,7 @@ func (x *AnswerOrderResponse) String() string {
 func (*AnswerOrderResponse) ProtoMessage() {}
 
 func (x *AnswerOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[29]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2074,7 @@ func (x *AnswerOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerOrderResponse.ProtoReflect.Descriptor instead.
 func (*AnswerOrderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{29}
 }
 
 type RefreshOrderRequest struct {
@@ -2088,7 +2088,7 @@ type RefreshOrderRequest struct {
 
 func (x *RefreshOrderRequest) Reset() {
 	*x = RefreshOrderRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[30]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2100,7 +2100,7 @@ func (x *RefreshOrderRequest) String() string {
 func (*RefreshOrderRequest) ProtoMessage() {}
 
 func (x *RefreshOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[30]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2113,7 +2113,7 @@ func (x *RefreshOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshOrderRequest.ProtoReflect.Descriptor instead.
 func (*RefreshOrderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RefreshOrderRequest) GetWallet() uint64 {
@@ -2145,7 +2145,7 @@ type RefreshOrderResponse struct {
 
 func (x *RefreshOrderResponse) Reset() {
 	*x = RefreshOrderResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[31]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2157,7 +2157,7 @@ func (x *RefreshOrderResponse) String() string {
 func (*RefreshOrderResponse) ProtoMessage() {}
 
 func (x *RefreshOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[31]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2170,7 +2170,7 @@ func (x *RefreshOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshOrderResponse.ProtoReflect.Descriptor instead.
 func (*RefreshOrderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{31}
 }
 
 type PaymentJobRequest struct {
@@ -2183,7 +2183,7 @@ type PaymentJobRequest struct {
 
 func (x *PaymentJobRequest) Reset() {
 	*x = PaymentJobRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[32]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2195,7 +2195,7 @@ func (x *PaymentJobRequest) String() string {
 func (*PaymentJobRequest) ProtoMessage() {}
 
 func (x *PaymentJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[32]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2208,7 +2208,7 @@ func (x *PaymentJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentJobRequest.ProtoReflect.Descriptor instead.
 func (*PaymentJobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PaymentJobRequest) GetWallet() uint64 {
@@ -2241,7 +2241,7 @@ type PaymentJob struct {
 
 func (x *PaymentJob) Reset() {
 	*x = PaymentJob{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[33]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2253,7 +2253,7 @@ func (x *PaymentJob) String() string {
 func (*PaymentJob) ProtoMessage() {}
 
 func (x *PaymentJob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[33]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2266,7 +2266,7 @@ func (x *PaymentJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentJob.ProtoReflect.Descriptor instead.
 func (*PaymentJob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PaymentJob) GetAction() PaymentJob_Action {
@@ -2326,7 +2326,7 @@ type ReportPaymentRequest struct {
 
 func (x *ReportPaymentRequest) Reset() {
 	*x = ReportPaymentRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[34]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2338,7 @@ func (x *ReportPaymentRequest) String() string {
 func (*ReportPaymentRequest) ProtoMessage() {}
 
 func (x *ReportPaymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[34]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2351,7 @@ func (x *ReportPaymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportPaymentRequest.ProtoReflect.Descriptor instead.
 func (*ReportPaymentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReportPaymentRequest) GetWallet() uint64 {
@@ -2411,7 +2411,7 @@ type ReportPaymentResponse struct {
 
 func (x *ReportPaymentResponse) Reset() {
 	*x = ReportPaymentResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[35]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2423,7 @@ func (x *ReportPaymentResponse) String() string {
 func (*ReportPaymentResponse) ProtoMessage() {}
 
 func (x *ReportPaymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[35]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2436,7 @@ func (x *ReportPaymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportPaymentResponse.ProtoReflect.Descriptor instead.
 func (*ReportPaymentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{35}
 }
 
 type ReportCustomerDeletionRequest struct {
@@ -2449,7 +2449,7 @@ type ReportCustomerDeletionRequest struct {
 
 func (x *ReportCustomerDeletionRequest) Reset() {
 	*x = ReportCustomerDeletionRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[36]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2461,7 +2461,7 @@ func (x *ReportCustomerDeletionRequest) String() string {
 func (*ReportCustomerDeletionRequest) ProtoMessage() {}
 
 func (x *ReportCustomerDeletionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[36]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2474,7 +2474,7 @@ func (x *ReportCustomerDeletionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCustomerDeletionRequest.ProtoReflect.Descriptor instead.
 func (*ReportCustomerDeletionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReportCustomerDeletionRequest) GetWallet() uint64 {
@@ -2499,7 +2499,7 @@ type ReportCustomerDeletionResponse struct {
 
 func (x *ReportCustomerDeletionResponse) Reset() {
 	*x = ReportCustomerDeletionResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[37]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2511,7 +2511,7 @@ func (x *ReportCustomerDeletionResponse) String() string {
 func (*ReportCustomerDeletionResponse) ProtoMessage() {}
 
 func (x *ReportCustomerDeletionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[37]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2524,7 +2524,7 @@ func (x *ReportCustomerDeletionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCustomerDeletionResponse.ProtoReflect.Descriptor instead.
 func (*ReportCustomerDeletionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{37}
 }
 
 type CheckOrderRequest struct {
@@ -2536,7 +2536,7 @@ type CheckOrderRequest struct {
 
 func (x *CheckOrderRequest) Reset() {
 	*x = CheckOrderRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[38]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2548,7 @@ func (x *CheckOrderRequest) String() string {
 func (*CheckOrderRequest) ProtoMessage() {}
 
 func (x *CheckOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[38]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2561,7 @@ func (x *CheckOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckOrderRequest.ProtoReflect.Descriptor instead.
 func (*CheckOrderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CheckOrderRequest) GetOrderId() string {
@@ -2579,7 +2579,7 @@ type CheckOrderResponse struct {
 
 func (x *CheckOrderResponse) Reset() {
 	*x = CheckOrderResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[39]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2591,7 +2591,7 @@ func (x *CheckOrderResponse) String() string {
 func (*CheckOrderResponse) ProtoMessage() {}
 
 func (x *CheckOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[39]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2604,7 +2604,7 @@ func (x *CheckOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckOrderResponse.ProtoReflect.Descriptor instead.
 func (*CheckOrderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{39}
 }
 
 type CheckCustomerRequest struct {
@@ -2616,7 +2616,7 @@ type CheckCustomerRequest struct {
 
 func (x *CheckCustomerRequest) Reset() {
 	*x = CheckCustomerRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[40]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2628,7 +2628,7 @@ func (x *CheckCustomerRequest) String() string {
 func (*CheckCustomerRequest) ProtoMessage() {}
 
 func (x *CheckCustomerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[40]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +2641,7 @@ func (x *CheckCustomerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCustomerRequest.ProtoReflect.Descriptor instead.
 func (*CheckCustomerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CheckCustomerRequest) GetCustomer() uint64 {
@@ -2659,7 +2659,7 @@ type CheckCustomerResponse struct {
 
 func (x *CheckCustomerResponse) Reset() {
 	*x = CheckCustomerResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[41]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2671,7 +2671,7 @@ func (x *CheckCustomerResponse) String() string {
 func (*CheckCustomerResponse) ProtoMessage() {}
 
 func (x *CheckCustomerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[41]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2684,7 +2684,7 @@ func (x *CheckCustomerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCustomerResponse.ProtoReflect.Descriptor instead.
 func (*CheckCustomerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{41}
 }
 
 type OrderDeliveredRequest struct {
@@ -2696,7 +2696,7 @@ type OrderDeliveredRequest struct {
 
 func (x *OrderDeliveredRequest) Reset() {
 	*x = OrderDeliveredRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[42]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2708,7 +2708,7 @@ func (x *OrderDeliveredRequest) String() string {
 func (*OrderDeliveredRequest) ProtoMessage() {}
 
 func (x *OrderDeliveredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[42]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2721,7 +2721,7 @@ func (x *OrderDeliveredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderDeliveredRequest.ProtoReflect.Descriptor instead.
 func (*OrderDeliveredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *OrderDeliveredRequest) GetOrderId() string {
@@ -2739,7 +2739,7 @@ type OrderDeliveredResponse struct {
 
 func (x *OrderDeliveredResponse) Reset() {
 	*x = OrderDeliveredResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[43]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2751,7 @@ func (x *OrderDeliveredResponse) String() string {
 func (*OrderDeliveredResponse) ProtoMessage() {}
 
 func (x *OrderDeliveredResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[43]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2764,7 @@ func (x *OrderDeliveredResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderDeliveredResponse.ProtoReflect.Descriptor instead.
 func (*OrderDeliveredResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{43}
 }
 
 type PostReceiptRequest struct {
@@ -2776,7 +2776,7 @@ type PostReceiptRequest struct {
 
 func (x *PostReceiptRequest) Reset() {
 	*x = PostReceiptRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[44]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2788,7 +2788,7 @@ func (x *PostReceiptRequest) String() string {
 func (*PostReceiptRequest) ProtoMessage() {}
 
 func (x *PostReceiptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[44]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2801,7 +2801,7 @@ func (x *PostReceiptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostReceiptRequest.ProtoReflect.Descriptor instead.
 func (*PostReceiptRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PostReceiptRequest) GetReceipt() *PaymentReceipt {
@@ -2819,7 +2819,7 @@ type PostReceiptResponse struct {
 
 func (x *PostReceiptResponse) Reset() {
 	*x = PostReceiptResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[45]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2831,7 +2831,7 @@ func (x *PostReceiptResponse) String() string {
 func (*PostReceiptResponse) ProtoMessage() {}
 
 func (x *PostReceiptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[45]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2844,7 +2844,7 @@ func (x *PostReceiptResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostReceiptResponse.ProtoReflect.Descriptor instead.
 func (*PostReceiptResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{45}
 }
 
 type NotifySellerRequest struct {
@@ -2857,7 +2857,7 @@ type NotifySellerRequest struct {
 
 func (x *NotifySellerRequest) Reset() {
 	*x = NotifySellerRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[46]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2869,7 +2869,7 @@ func (x *NotifySellerRequest) String() string {
 func (*NotifySellerRequest) ProtoMessage() {}
 
 func (x *NotifySellerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[46]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2882,7 +2882,7 @@ func (x *NotifySellerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifySellerRequest.ProtoReflect.Descriptor instead.
 func (*NotifySellerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NotifySellerRequest) GetBot() uint64 {
@@ -2907,7 +2907,7 @@ type NotifySellerResponse struct {
 
 func (x *NotifySellerResponse) Reset() {
 	*x = NotifySellerResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[47]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2919,7 +2919,7 @@ func (x *NotifySellerResponse) String() string {
 func (*NotifySellerResponse) ProtoMessage() {}
 
 func (x *NotifySellerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[47]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2932,7 +2932,7 @@ func (x *NotifySellerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifySellerResponse.ProtoReflect.Descriptor instead.
 func (*NotifySellerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{47}
 }
 
 type LinkWalletRequest struct {
@@ -2944,7 +2944,7 @@ type LinkWalletRequest struct {
 
 func (x *LinkWalletRequest) Reset() {
 	*x = LinkWalletRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[48]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +2956,7 @@ func (x *LinkWalletRequest) String() string {
 func (*LinkWalletRequest) ProtoMessage() {}
 
 func (x *LinkWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[48]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +2969,7 @@ func (x *LinkWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletRequest.ProtoReflect.Descriptor instead.
 func (*LinkWalletRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *LinkWalletRequest) GetWallet() uint64 {
@@ -2987,7 +2987,7 @@ type LinkWalletResponse struct {
 
 func (x *LinkWalletResponse) Reset() {
 	*x = LinkWalletResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[49]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +2999,7 @@ func (x *LinkWalletResponse) String() string {
 func (*LinkWalletResponse) ProtoMessage() {}
 
 func (x *LinkWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[49]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3012,7 @@ func (x *LinkWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletResponse.ProtoReflect.Descriptor instead.
 func (*LinkWalletResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{49}
 }
 
 type ForgetUserPaymentDataRequest struct {
@@ -3023,7 +3023,7 @@ type ForgetUserPaymentDataRequest struct {
 
 func (x *ForgetUserPaymentDataRequest) Reset() {
 	*x = ForgetUserPaymentDataRequest{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[50]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3035,7 @@ func (x *ForgetUserPaymentDataRequest) String() string {
 func (*ForgetUserPaymentDataRequest) ProtoMessage() {}
 
 func (x *ForgetUserPaymentDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[50]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3048,7 @@ func (x *ForgetUserPaymentDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUserPaymentDataRequest.ProtoReflect.Descriptor instead.
 func (*ForgetUserPaymentDataRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{50}
 }
 
 type ForgetUserPaymentDataResponse struct {
@@ -3059,7 +3059,7 @@ type ForgetUserPaymentDataResponse struct {
 
 func (x *ForgetUserPaymentDataResponse) Reset() {
 	*x = ForgetUserPaymentDataResponse{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[51]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3071,7 +3071,7 @@ func (x *ForgetUserPaymentDataResponse) String() string {
 func (*ForgetUserPaymentDataResponse) ProtoMessage() {}
 
 func (x *ForgetUserPaymentDataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[51]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3084,7 +3084,7 @@ func (x *ForgetUserPaymentDataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUserPaymentDataResponse.ProtoReflect.Descriptor instead.
 func (*ForgetUserPaymentDataResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{51}
 }
 
 // PaymentJobDue tells the server to contact a provider about an order or a customer. Clients never receive it.
@@ -3098,7 +3098,7 @@ type PaymentJobDue struct {
 
 func (x *PaymentJobDue) Reset() {
 	*x = PaymentJobDue{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[52]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3110,7 +3110,7 @@ func (x *PaymentJobDue) String() string {
 func (*PaymentJobDue) ProtoMessage() {}
 
 func (x *PaymentJobDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[52]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3123,7 +3123,7 @@ func (x *PaymentJobDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentJobDue.ProtoReflect.Descriptor instead.
 func (*PaymentJobDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PaymentJobDue) GetOrderId() string {
@@ -3150,7 +3150,7 @@ type BotMerchant struct {
 
 func (x *BotMerchant) Reset() {
 	*x = BotMerchant{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[53]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3162,7 +3162,7 @@ func (x *BotMerchant) String() string {
 func (*BotMerchant) ProtoMessage() {}
 
 func (x *BotMerchant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[53]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3175,7 +3175,7 @@ func (x *BotMerchant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotMerchant.ProtoReflect.Descriptor instead.
 func (*BotMerchant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BotMerchant) GetSealedAccount() []byte {
@@ -3201,7 +3201,7 @@ type StoredOrder struct {
 
 func (x *StoredOrder) Reset() {
 	*x = StoredOrder{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[54]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3213,7 +3213,7 @@ func (x *StoredOrder) String() string {
 func (*StoredOrder) ProtoMessage() {}
 
 func (x *StoredOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[54]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3226,7 +3226,7 @@ func (x *StoredOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredOrder.ProtoReflect.Descriptor instead.
 func (*StoredOrder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StoredOrder) GetUserId() string {
@@ -3289,7 +3289,7 @@ type SavedOrderInfo struct {
 
 func (x *SavedOrderInfo) Reset() {
 	*x = SavedOrderInfo{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[55]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3301,7 +3301,7 @@ func (x *SavedOrderInfo) String() string {
 func (*SavedOrderInfo) ProtoMessage() {}
 
 func (x *SavedOrderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[55]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3314,7 +3314,7 @@ func (x *SavedOrderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SavedOrderInfo.ProtoReflect.Descriptor instead.
 func (*SavedOrderInfo) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SavedOrderInfo) GetUserId() string {
@@ -3347,7 +3347,7 @@ type PaymentCustomer struct {
 
 func (x *PaymentCustomer) Reset() {
 	*x = PaymentCustomer{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[56]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3359,7 @@ func (x *PaymentCustomer) String() string {
 func (*PaymentCustomer) ProtoMessage() {}
 
 func (x *PaymentCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[56]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3372,7 @@ func (x *PaymentCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentCustomer.ProtoReflect.Descriptor instead.
 func (*PaymentCustomer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PaymentCustomer) GetUserId() string {
@@ -3436,7 +3436,7 @@ type SavedPaymentDataResponse_Provider struct {
 
 func (x *SavedPaymentDataResponse_Provider) Reset() {
 	*x = SavedPaymentDataResponse_Provider{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[57]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3448,7 +3448,7 @@ func (x *SavedPaymentDataResponse_Provider) String() string {
 func (*SavedPaymentDataResponse_Provider) ProtoMessage() {}
 
 func (x *SavedPaymentDataResponse_Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[57]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3461,7 +3461,7 @@ func (x *SavedPaymentDataResponse_Provider) ProtoReflect() protoreflect.Message 
 
 // Deprecated: Use SavedPaymentDataResponse_Provider.ProtoReflect.Descriptor instead.
 func (*SavedPaymentDataResponse_Provider) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{13, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{13, 0}
 }
 
 func (x *SavedPaymentDataResponse_Provider) GetName() string {
@@ -3504,7 +3504,7 @@ type StoredOrder_Details struct {
 
 func (x *StoredOrder_Details) Reset() {
 	*x = StoredOrder_Details{}
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[58]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3516,7 +3516,7 @@ func (x *StoredOrder_Details) String() string {
 func (*StoredOrder_Details) ProtoMessage() {}
 
 func (x *StoredOrder_Details) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_payments_payments_proto_msgTypes[58]
+	mi := &file_actors_feature_billing_payments_payments_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3529,7 +3529,7 @@ func (x *StoredOrder_Details) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredOrder_Details.ProtoReflect.Descriptor instead.
 func (*StoredOrder_Details) Descriptor() ([]byte, []int) {
-	return file_actors_feature_payments_payments_proto_rawDescGZIP(), []int{54, 0}
+	return file_actors_feature_billing_payments_payments_proto_rawDescGZIP(), []int{54, 0}
 }
 
 func (x *StoredOrder_Details) GetTitle() string {
@@ -3602,11 +3602,11 @@ func (x *StoredOrder_Details) GetPaymentId() string {
 	return ""
 }
 
-var File_actors_feature_payments_payments_proto protoreflect.FileDescriptor
+var File_actors_feature_billing_payments_payments_proto protoreflect.FileDescriptor
 
-const file_actors_feature_payments_payments_proto_rawDesc = "" +
+const file_actors_feature_billing_payments_payments_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/payments/payments.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x9d\x01\n" +
+	".actors/feature/billing/payments/payments.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x9d\x01\n" +
 	"\tOrderInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12!\n" +
 	"\fphone_number\x18\x02 \x01(\tR\vphoneNumber\x12\x14\n" +
@@ -3943,20 +3943,20 @@ const file_actors_feature_payments_payments_proto_rawDesc = "" +
 	"\x0fdeletion failed\x1a\"не удалось удалить\"\f删除失败Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_payments_payments_proto_rawDescOnce sync.Once
-	file_actors_feature_payments_payments_proto_rawDescData []byte
+	file_actors_feature_billing_payments_payments_proto_rawDescOnce sync.Once
+	file_actors_feature_billing_payments_payments_proto_rawDescData []byte
 )
 
-func file_actors_feature_payments_payments_proto_rawDescGZIP() []byte {
-	file_actors_feature_payments_payments_proto_rawDescOnce.Do(func() {
-		file_actors_feature_payments_payments_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_payments_payments_proto_rawDesc), len(file_actors_feature_payments_payments_proto_rawDesc)))
+func file_actors_feature_billing_payments_payments_proto_rawDescGZIP() []byte {
+	file_actors_feature_billing_payments_payments_proto_rawDescOnce.Do(func() {
+		file_actors_feature_billing_payments_payments_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_billing_payments_payments_proto_rawDesc), len(file_actors_feature_billing_payments_payments_proto_rawDesc)))
 	})
-	return file_actors_feature_payments_payments_proto_rawDescData
+	return file_actors_feature_billing_payments_payments_proto_rawDescData
 }
 
-var file_actors_feature_payments_payments_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_actors_feature_payments_payments_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
-var file_actors_feature_payments_payments_proto_goTypes = []any{
+var file_actors_feature_billing_payments_payments_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_actors_feature_billing_payments_payments_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_actors_feature_billing_payments_payments_proto_goTypes = []any{
 	(Order_State)(0),                          // 0: kith.v1.Order.State
 	(Order_Failure)(0),                        // 1: kith.v1.Order.Failure
 	(PaymentJob_Action)(0),                    // 2: kith.v1.PaymentJob.Action
@@ -4025,7 +4025,7 @@ var file_actors_feature_payments_payments_proto_goTypes = []any{
 	(*Invoice)(nil),                           // 65: kith.v1.Invoice
 	(*PaymentReceipt)(nil),                    // 66: kith.v1.PaymentReceipt
 }
-var file_actors_feature_payments_payments_proto_depIdxs = []int32{
+var file_actors_feature_billing_payments_payments_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.OrderInfo.shipping_address:type_name -> kith.v1.ShippingAddress
 	64, // 1: kith.v1.ShippingOption.prices:type_name -> kith.v1.LabeledPrice
 	0,  // 2: kith.v1.Order.state:type_name -> kith.v1.Order.State
@@ -4117,29 +4117,29 @@ var file_actors_feature_payments_payments_proto_depIdxs = []int32{
 	0,  // [0:32] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_payments_payments_proto_init() }
-func file_actors_feature_payments_payments_proto_init() {
-	if File_actors_feature_payments_payments_proto != nil {
+func init() { file_actors_feature_billing_payments_payments_proto_init() }
+func file_actors_feature_billing_payments_payments_proto_init() {
+	if File_actors_feature_billing_payments_payments_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_payments_payments_proto_rawDesc), len(file_actors_feature_payments_payments_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_billing_payments_payments_proto_rawDesc), len(file_actors_feature_billing_payments_payments_proto_rawDesc)),
 			NumEnums:      5,
 			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_payments_payments_proto_goTypes,
-		DependencyIndexes: file_actors_feature_payments_payments_proto_depIdxs,
-		EnumInfos:         file_actors_feature_payments_payments_proto_enumTypes,
-		MessageInfos:      file_actors_feature_payments_payments_proto_msgTypes,
+		GoTypes:           file_actors_feature_billing_payments_payments_proto_goTypes,
+		DependencyIndexes: file_actors_feature_billing_payments_payments_proto_depIdxs,
+		EnumInfos:         file_actors_feature_billing_payments_payments_proto_enumTypes,
+		MessageInfos:      file_actors_feature_billing_payments_payments_proto_msgTypes,
 	}.Build()
-	File_actors_feature_payments_payments_proto = out.File
-	file_actors_feature_payments_payments_proto_goTypes = nil
-	file_actors_feature_payments_payments_proto_depIdxs = nil
+	File_actors_feature_billing_payments_payments_proto = out.File
+	file_actors_feature_billing_payments_payments_proto_goTypes = nil
+	file_actors_feature_billing_payments_payments_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/people/people.proto
+// source: actors/feature/users/people/people.proto
 
 package pb
 
@@ -60,11 +60,11 @@ func (x Roughly) String() string {
 }
 
 func (Roughly) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_people_people_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_users_people_people_proto_enumTypes[0].Descriptor()
 }
 
 func (Roughly) Type() protoreflect.EnumType {
-	return &file_actors_feature_people_people_proto_enumTypes[0]
+	return &file_actors_feature_users_people_people_proto_enumTypes[0]
 }
 
 func (x Roughly) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x Roughly) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Roughly.Descriptor instead.
 func (Roughly) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{0}
 }
 
 type GetPeopleRequest struct {
@@ -88,7 +88,7 @@ type GetPeopleRequest struct {
 
 func (x *GetPeopleRequest) Reset() {
 	*x = GetPeopleRequest{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[0]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -100,7 +100,7 @@ func (x *GetPeopleRequest) String() string {
 func (*GetPeopleRequest) ProtoMessage() {}
 
 func (x *GetPeopleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[0]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -113,7 +113,7 @@ func (x *GetPeopleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPeopleRequest.ProtoReflect.Descriptor instead.
 func (*GetPeopleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *GetPeopleRequest) GetUserIds() []string {
@@ -139,7 +139,7 @@ type GetPeopleResponse struct {
 
 func (x *GetPeopleResponse) Reset() {
 	*x = GetPeopleResponse{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[1]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -151,7 +151,7 @@ func (x *GetPeopleResponse) String() string {
 func (*GetPeopleResponse) ProtoMessage() {}
 
 func (x *GetPeopleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[1]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -164,7 +164,7 @@ func (x *GetPeopleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPeopleResponse.ProtoReflect.Descriptor instead.
 func (*GetPeopleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *GetPeopleResponse) GetPeople() []*PersonItem {
@@ -205,7 +205,7 @@ type PersonItem struct {
 
 func (x *PersonItem) Reset() {
 	*x = PersonItem{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[2]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -217,7 +217,7 @@ func (x *PersonItem) String() string {
 func (*PersonItem) ProtoMessage() {}
 
 func (x *PersonItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[2]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -230,7 +230,7 @@ func (x *PersonItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonItem.ProtoReflect.Descriptor instead.
 func (*PersonItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PersonItem) GetUserId() string {
@@ -380,7 +380,7 @@ type PersonPresence struct {
 
 func (x *PersonPresence) Reset() {
 	*x = PersonPresence{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[3]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -392,7 +392,7 @@ func (x *PersonPresence) String() string {
 func (*PersonPresence) ProtoMessage() {}
 
 func (x *PersonPresence) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[3]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -405,7 +405,7 @@ func (x *PersonPresence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonPresence.ProtoReflect.Descriptor instead.
 func (*PersonPresence) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PersonPresence) GetOnline() bool {
@@ -447,7 +447,7 @@ type ContactName struct {
 
 func (x *ContactName) Reset() {
 	*x = ContactName{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[4]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -459,7 +459,7 @@ func (x *ContactName) String() string {
 func (*ContactName) ProtoMessage() {}
 
 func (x *ContactName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[4]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -472,7 +472,7 @@ func (x *ContactName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactName.ProtoReflect.Descriptor instead.
 func (*ContactName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ContactName) GetFirstName() string {
@@ -504,7 +504,7 @@ type PreviewPersonRequest struct {
 
 func (x *PreviewPersonRequest) Reset() {
 	*x = PreviewPersonRequest{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[5]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -516,7 +516,7 @@ func (x *PreviewPersonRequest) String() string {
 func (*PreviewPersonRequest) ProtoMessage() {}
 
 func (x *PreviewPersonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[5]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -529,7 +529,7 @@ func (x *PreviewPersonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewPersonRequest.ProtoReflect.Descriptor instead.
 func (*PreviewPersonRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PreviewPersonRequest) GetUserId() string {
@@ -562,7 +562,7 @@ type PreviewPersonResponse struct {
 
 func (x *PreviewPersonResponse) Reset() {
 	*x = PreviewPersonResponse{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[6]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -574,7 +574,7 @@ func (x *PreviewPersonResponse) String() string {
 func (*PreviewPersonResponse) ProtoMessage() {}
 
 func (x *PreviewPersonResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[6]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -587,7 +587,7 @@ func (x *PreviewPersonResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewPersonResponse.ProtoReflect.Descriptor instead.
 func (*PreviewPersonResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PreviewPersonResponse) GetPerson() *PersonItem {
@@ -608,7 +608,7 @@ type CardRequest struct {
 
 func (x *CardRequest) Reset() {
 	*x = CardRequest{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[7]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +620,7 @@ func (x *CardRequest) String() string {
 func (*CardRequest) ProtoMessage() {}
 
 func (x *CardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[7]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +633,7 @@ func (x *CardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CardRequest.ProtoReflect.Descriptor instead.
 func (*CardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CardRequest) GetUserId() string {
@@ -666,7 +666,7 @@ type CardResponse struct {
 
 func (x *CardResponse) Reset() {
 	*x = CardResponse{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[8]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -678,7 +678,7 @@ func (x *CardResponse) String() string {
 func (*CardResponse) ProtoMessage() {}
 
 func (x *CardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[8]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -691,7 +691,7 @@ func (x *CardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CardResponse.ProtoReflect.Descriptor instead.
 func (*CardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CardResponse) GetPerson() *PersonItem {
@@ -713,7 +713,7 @@ type AcquaintedRequest struct {
 
 func (x *AcquaintedRequest) Reset() {
 	*x = AcquaintedRequest{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[9]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -725,7 +725,7 @@ func (x *AcquaintedRequest) String() string {
 func (*AcquaintedRequest) ProtoMessage() {}
 
 func (x *AcquaintedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[9]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -738,7 +738,7 @@ func (x *AcquaintedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquaintedRequest.ProtoReflect.Descriptor instead.
 func (*AcquaintedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AcquaintedRequest) GetConversationId() uint64 {
@@ -778,7 +778,7 @@ type AcquaintedResponse struct {
 
 func (x *AcquaintedResponse) Reset() {
 	*x = AcquaintedResponse{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[10]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -790,7 +790,7 @@ func (x *AcquaintedResponse) String() string {
 func (*AcquaintedResponse) ProtoMessage() {}
 
 func (x *AcquaintedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[10]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -803,7 +803,7 @@ func (x *AcquaintedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquaintedResponse.ProtoReflect.Descriptor instead.
 func (*AcquaintedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AcquaintedResponse) GetUserIds() []string {
@@ -823,7 +823,7 @@ type PersonStatusRequest struct {
 
 func (x *PersonStatusRequest) Reset() {
 	*x = PersonStatusRequest{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[11]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +835,7 @@ func (x *PersonStatusRequest) String() string {
 func (*PersonStatusRequest) ProtoMessage() {}
 
 func (x *PersonStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[11]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +848,7 @@ func (x *PersonStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonStatusRequest.ProtoReflect.Descriptor instead.
 func (*PersonStatusRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PersonStatusRequest) GetUserId() string {
@@ -880,7 +880,7 @@ type PersonStatusResponse struct {
 
 func (x *PersonStatusResponse) Reset() {
 	*x = PersonStatusResponse{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[12]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +892,7 @@ func (x *PersonStatusResponse) String() string {
 func (*PersonStatusResponse) ProtoMessage() {}
 
 func (x *PersonStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[12]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +905,7 @@ func (x *PersonStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonStatusResponse.ProtoReflect.Descriptor instead.
 func (*PersonStatusResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PersonStatusResponse) GetBlocks() bool {
@@ -966,7 +966,7 @@ type QuotaUsedRequest struct {
 
 func (x *QuotaUsedRequest) Reset() {
 	*x = QuotaUsedRequest{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[13]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -978,7 +978,7 @@ func (x *QuotaUsedRequest) String() string {
 func (*QuotaUsedRequest) ProtoMessage() {}
 
 func (x *QuotaUsedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[13]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -991,7 +991,7 @@ func (x *QuotaUsedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotaUsedRequest.ProtoReflect.Descriptor instead.
 func (*QuotaUsedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *QuotaUsedRequest) GetName() string {
@@ -1010,7 +1010,7 @@ type QuotaUsedResponse struct {
 
 func (x *QuotaUsedResponse) Reset() {
 	*x = QuotaUsedResponse{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[14]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1022,7 +1022,7 @@ func (x *QuotaUsedResponse) String() string {
 func (*QuotaUsedResponse) ProtoMessage() {}
 
 func (x *QuotaUsedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[14]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1035,7 +1035,7 @@ func (x *QuotaUsedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotaUsedResponse.ProtoReflect.Descriptor instead.
 func (*QuotaUsedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *QuotaUsedResponse) GetCountsUntil() int64 {
@@ -1056,7 +1056,7 @@ type SpendQuotaRequest struct {
 
 func (x *SpendQuotaRequest) Reset() {
 	*x = SpendQuotaRequest{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[15]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1068,7 +1068,7 @@ func (x *SpendQuotaRequest) String() string {
 func (*SpendQuotaRequest) ProtoMessage() {}
 
 func (x *SpendQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[15]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1081,7 +1081,7 @@ func (x *SpendQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendQuotaRequest.ProtoReflect.Descriptor instead.
 func (*SpendQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SpendQuotaRequest) GetName() string {
@@ -1113,7 +1113,7 @@ type SpendQuotaResponse struct {
 
 func (x *SpendQuotaResponse) Reset() {
 	*x = SpendQuotaResponse{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[16]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1125,7 @@ func (x *SpendQuotaResponse) String() string {
 func (*SpendQuotaResponse) ProtoMessage() {}
 
 func (x *SpendQuotaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[16]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1138,7 @@ func (x *SpendQuotaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendQuotaResponse.ProtoReflect.Descriptor instead.
 func (*SpendQuotaResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{16}
 }
 
 // A DailyQuota stores the user's usage of one daily quota. See user.DailyQuota.
@@ -1151,7 +1151,7 @@ type DailyQuota struct {
 
 func (x *DailyQuota) Reset() {
 	*x = DailyQuota{}
-	mi := &file_actors_feature_people_people_proto_msgTypes[17]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1163,7 +1163,7 @@ func (x *DailyQuota) String() string {
 func (*DailyQuota) ProtoMessage() {}
 
 func (x *DailyQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_people_people_proto_msgTypes[17]
+	mi := &file_actors_feature_users_people_people_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1176,7 +1176,7 @@ func (x *DailyQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DailyQuota.ProtoReflect.Descriptor instead.
 func (*DailyQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_users_people_people_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DailyQuota) GetCountsUntil() int64 {
@@ -1186,11 +1186,11 @@ func (x *DailyQuota) GetCountsUntil() int64 {
 	return 0
 }
 
-var File_actors_feature_people_people_proto protoreflect.FileDescriptor
+var File_actors_feature_users_people_people_proto protoreflect.FileDescriptor
 
-const file_actors_feature_people_people_proto_rawDesc = "" +
+const file_actors_feature_users_people_people_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/people/people.proto\x12\akith.v1\x1a actors/feature/marks/marks.proto\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"V\n" +
+	"(actors/feature/users/people/people.proto\x12\akith.v1\x1a&actors/feature/users/marks/marks.proto\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"V\n" +
 	"\x10GetPeopleRequest\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"@\n" +
@@ -1293,20 +1293,20 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"Acquainted\x12\x1a.kith.v1.AcquaintedRequest\x1a\x1b.kith.v1.AcquaintedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_people_people_proto_rawDescOnce sync.Once
-	file_actors_feature_people_people_proto_rawDescData []byte
+	file_actors_feature_users_people_people_proto_rawDescOnce sync.Once
+	file_actors_feature_users_people_people_proto_rawDescData []byte
 )
 
-func file_actors_feature_people_people_proto_rawDescGZIP() []byte {
-	file_actors_feature_people_people_proto_rawDescOnce.Do(func() {
-		file_actors_feature_people_people_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_people_people_proto_rawDesc), len(file_actors_feature_people_people_proto_rawDesc)))
+func file_actors_feature_users_people_people_proto_rawDescGZIP() []byte {
+	file_actors_feature_users_people_people_proto_rawDescOnce.Do(func() {
+		file_actors_feature_users_people_people_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_users_people_people_proto_rawDesc), len(file_actors_feature_users_people_people_proto_rawDesc)))
 	})
-	return file_actors_feature_people_people_proto_rawDescData
+	return file_actors_feature_users_people_people_proto_rawDescData
 }
 
-var file_actors_feature_people_people_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_people_people_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
-var file_actors_feature_people_people_proto_goTypes = []any{
+var file_actors_feature_users_people_people_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_users_people_people_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_actors_feature_users_people_people_proto_goTypes = []any{
 	(Roughly)(0),                  // 0: kith.v1.Roughly
 	(*GetPeopleRequest)(nil),      // 1: kith.v1.GetPeopleRequest
 	(*GetPeopleResponse)(nil),     // 2: kith.v1.GetPeopleResponse
@@ -1329,7 +1329,7 @@ var file_actors_feature_people_people_proto_goTypes = []any{
 	(Mark)(0),                     // 19: kith.v1.Mark
 	(Audience)(0),                 // 20: kith.v1.Audience
 }
-var file_actors_feature_people_people_proto_depIdxs = []int32{
+var file_actors_feature_users_people_people_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.GetPeopleResponse.people:type_name -> kith.v1.PersonItem
 	4,  // 1: kith.v1.PersonItem.presence:type_name -> kith.v1.PersonPresence
 	5,  // 2: kith.v1.PersonItem.contact_name:type_name -> kith.v1.ContactName
@@ -1359,30 +1359,30 @@ var file_actors_feature_people_people_proto_depIdxs = []int32{
 	0,  // [0:8] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_people_people_proto_init() }
-func file_actors_feature_people_people_proto_init() {
-	if File_actors_feature_people_people_proto != nil {
+func init() { file_actors_feature_users_people_people_proto_init() }
+func file_actors_feature_users_people_people_proto_init() {
+	if File_actors_feature_users_people_people_proto != nil {
 		return
 	}
-	file_actors_feature_marks_marks_proto_init()
+	file_actors_feature_users_marks_marks_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_user_may_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_people_people_proto_rawDesc), len(file_actors_feature_people_people_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_users_people_people_proto_rawDesc), len(file_actors_feature_users_people_people_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_people_people_proto_goTypes,
-		DependencyIndexes: file_actors_feature_people_people_proto_depIdxs,
-		EnumInfos:         file_actors_feature_people_people_proto_enumTypes,
-		MessageInfos:      file_actors_feature_people_people_proto_msgTypes,
+		GoTypes:           file_actors_feature_users_people_people_proto_goTypes,
+		DependencyIndexes: file_actors_feature_users_people_people_proto_depIdxs,
+		EnumInfos:         file_actors_feature_users_people_people_proto_enumTypes,
+		MessageInfos:      file_actors_feature_users_people_people_proto_msgTypes,
 	}.Build()
-	File_actors_feature_people_people_proto = out.File
-	file_actors_feature_people_people_proto_goTypes = nil
-	file_actors_feature_people_people_proto_depIdxs = nil
+	File_actors_feature_users_people_people_proto = out.File
+	file_actors_feature_users_people_people_proto_goTypes = nil
+	file_actors_feature_users_people_people_proto_depIdxs = nil
 }

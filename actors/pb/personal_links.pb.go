@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/directs/personal_links.proto
+// source: actors/feature/chats/directs/personal_links.proto
 
 package pb
 
@@ -29,7 +29,7 @@ type GetPersonalLinkRequest struct {
 
 func (x *GetPersonalLinkRequest) Reset() {
 	*x = GetPersonalLinkRequest{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -41,7 +41,7 @@ func (x *GetPersonalLinkRequest) String() string {
 func (*GetPersonalLinkRequest) ProtoMessage() {}
 
 func (x *GetPersonalLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -54,7 +54,7 @@ func (x *GetPersonalLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPersonalLinkRequest.ProtoReflect.Descriptor instead.
 func (*GetPersonalLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{0}
 }
 
 type GetPersonalLinkResponse struct {
@@ -67,7 +67,7 @@ type GetPersonalLinkResponse struct {
 
 func (x *GetPersonalLinkResponse) Reset() {
 	*x = GetPersonalLinkResponse{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -79,7 +79,7 @@ func (x *GetPersonalLinkResponse) String() string {
 func (*GetPersonalLinkResponse) ProtoMessage() {}
 
 func (x *GetPersonalLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -92,7 +92,7 @@ func (x *GetPersonalLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPersonalLinkResponse.ProtoReflect.Descriptor instead.
 func (*GetPersonalLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *GetPersonalLinkResponse) GetToken() string {
@@ -118,7 +118,7 @@ type CreatePersonalLinkRequest struct {
 
 func (x *CreatePersonalLinkRequest) Reset() {
 	*x = CreatePersonalLinkRequest{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -130,7 +130,7 @@ func (x *CreatePersonalLinkRequest) String() string {
 func (*CreatePersonalLinkRequest) ProtoMessage() {}
 
 func (x *CreatePersonalLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -143,7 +143,7 @@ func (x *CreatePersonalLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePersonalLinkRequest.ProtoReflect.Descriptor instead.
 func (*CreatePersonalLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreatePersonalLinkRequest) GetRequestId() string {
@@ -162,7 +162,7 @@ type CreatePersonalLinkResponse struct {
 
 func (x *CreatePersonalLinkResponse) Reset() {
 	*x = CreatePersonalLinkResponse{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -174,7 +174,7 @@ func (x *CreatePersonalLinkResponse) String() string {
 func (*CreatePersonalLinkResponse) ProtoMessage() {}
 
 func (x *CreatePersonalLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -187,7 +187,7 @@ func (x *CreatePersonalLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePersonalLinkResponse.ProtoReflect.Descriptor instead.
 func (*CreatePersonalLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreatePersonalLinkResponse) GetToken() string {
@@ -206,7 +206,7 @@ type RevokePersonalLinkRequest struct {
 
 func (x *RevokePersonalLinkRequest) Reset() {
 	*x = RevokePersonalLinkRequest{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -218,7 +218,7 @@ func (x *RevokePersonalLinkRequest) String() string {
 func (*RevokePersonalLinkRequest) ProtoMessage() {}
 
 func (x *RevokePersonalLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -231,7 +231,7 @@ func (x *RevokePersonalLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokePersonalLinkRequest.ProtoReflect.Descriptor instead.
 func (*RevokePersonalLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RevokePersonalLinkRequest) GetRequestId() string {
@@ -249,7 +249,7 @@ type RevokePersonalLinkResponse struct {
 
 func (x *RevokePersonalLinkResponse) Reset() {
 	*x = RevokePersonalLinkResponse{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -261,7 +261,7 @@ func (x *RevokePersonalLinkResponse) String() string {
 func (*RevokePersonalLinkResponse) ProtoMessage() {}
 
 func (x *RevokePersonalLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -274,7 +274,7 @@ func (x *RevokePersonalLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokePersonalLinkResponse.ProtoReflect.Descriptor instead.
 func (*RevokePersonalLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{5}
 }
 
 type ResolvePersonalLinkRequest struct {
@@ -286,7 +286,7 @@ type ResolvePersonalLinkRequest struct {
 
 func (x *ResolvePersonalLinkRequest) Reset() {
 	*x = ResolvePersonalLinkRequest{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -298,7 +298,7 @@ func (x *ResolvePersonalLinkRequest) String() string {
 func (*ResolvePersonalLinkRequest) ProtoMessage() {}
 
 func (x *ResolvePersonalLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -311,7 +311,7 @@ func (x *ResolvePersonalLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolvePersonalLinkRequest.ProtoReflect.Descriptor instead.
 func (*ResolvePersonalLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ResolvePersonalLinkRequest) GetLink() string {
@@ -333,7 +333,7 @@ type ResolvePersonalLinkResponse struct {
 
 func (x *ResolvePersonalLinkResponse) Reset() {
 	*x = ResolvePersonalLinkResponse{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -345,7 +345,7 @@ func (x *ResolvePersonalLinkResponse) String() string {
 func (*ResolvePersonalLinkResponse) ProtoMessage() {}
 
 func (x *ResolvePersonalLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -358,7 +358,7 @@ func (x *ResolvePersonalLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolvePersonalLinkResponse.ProtoReflect.Descriptor instead.
 func (*ResolvePersonalLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ResolvePersonalLinkResponse) GetUserId() string {
@@ -384,7 +384,7 @@ type PreviewPersonalLinkRequest struct {
 
 func (x *PreviewPersonalLinkRequest) Reset() {
 	*x = PreviewPersonalLinkRequest{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -396,7 +396,7 @@ func (x *PreviewPersonalLinkRequest) String() string {
 func (*PreviewPersonalLinkRequest) ProtoMessage() {}
 
 func (x *PreviewPersonalLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -409,7 +409,7 @@ func (x *PreviewPersonalLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewPersonalLinkRequest.ProtoReflect.Descriptor instead.
 func (*PreviewPersonalLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PreviewPersonalLinkRequest) GetLink() string {
@@ -429,7 +429,7 @@ type CheckPersonalLinkRequest struct {
 
 func (x *CheckPersonalLinkRequest) Reset() {
 	*x = CheckPersonalLinkRequest{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +441,7 @@ func (x *CheckPersonalLinkRequest) String() string {
 func (*CheckPersonalLinkRequest) ProtoMessage() {}
 
 func (x *CheckPersonalLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +454,7 @@ func (x *CheckPersonalLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPersonalLinkRequest.ProtoReflect.Descriptor instead.
 func (*CheckPersonalLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CheckPersonalLinkRequest) GetUser() uint64 {
@@ -481,7 +481,7 @@ type CheckPersonalLinkResponse struct {
 
 func (x *CheckPersonalLinkResponse) Reset() {
 	*x = CheckPersonalLinkResponse{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -493,7 +493,7 @@ func (x *CheckPersonalLinkResponse) String() string {
 func (*CheckPersonalLinkResponse) ProtoMessage() {}
 
 func (x *CheckPersonalLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -506,7 +506,7 @@ func (x *CheckPersonalLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPersonalLinkResponse.ProtoReflect.Descriptor instead.
 func (*CheckPersonalLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CheckPersonalLinkResponse) GetOwner() *ResolvePersonalLinkResponse {
@@ -534,7 +534,7 @@ type GetInvitePreviewRequest struct {
 
 func (x *GetInvitePreviewRequest) Reset() {
 	*x = GetInvitePreviewRequest{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +546,7 @@ func (x *GetInvitePreviewRequest) String() string {
 func (*GetInvitePreviewRequest) ProtoMessage() {}
 
 func (x *GetInvitePreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +559,7 @@ func (x *GetInvitePreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInvitePreviewRequest.ProtoReflect.Descriptor instead.
 func (*GetInvitePreviewRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetInvitePreviewRequest) GetLink() string {
@@ -595,7 +595,7 @@ type GetInvitePreviewResponse struct {
 
 func (x *GetInvitePreviewResponse) Reset() {
 	*x = GetInvitePreviewResponse{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -607,7 +607,7 @@ func (x *GetInvitePreviewResponse) String() string {
 func (*GetInvitePreviewResponse) ProtoMessage() {}
 
 func (x *GetInvitePreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -620,7 +620,7 @@ func (x *GetInvitePreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInvitePreviewResponse.ProtoReflect.Descriptor instead.
 func (*GetInvitePreviewResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetInvitePreviewResponse) GetType() Conversation_Type {
@@ -663,7 +663,7 @@ type InviteSummary struct {
 
 func (x *InviteSummary) Reset() {
 	*x = InviteSummary{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +675,7 @@ func (x *InviteSummary) String() string {
 func (*InviteSummary) ProtoMessage() {}
 
 func (x *InviteSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +688,7 @@ func (x *InviteSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteSummary.ProtoReflect.Descriptor instead.
 func (*InviteSummary) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *InviteSummary) GetType() Conversation_Type {
@@ -723,7 +723,7 @@ type PersonalLink struct {
 
 func (x *PersonalLink) Reset() {
 	*x = PersonalLink{}
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +735,7 @@ func (x *PersonalLink) String() string {
 func (*PersonalLink) ProtoMessage() {}
 
 func (x *PersonalLink) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_personal_links_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_directs_personal_links_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +748,7 @@ func (x *PersonalLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonalLink.ProtoReflect.Descriptor instead.
 func (*PersonalLink) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_personal_links_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PersonalLink) GetAt() int64 {
@@ -765,11 +765,11 @@ func (x *PersonalLink) GetRevoked() bool {
 	return false
 }
 
-var File_actors_feature_directs_personal_links_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_directs_personal_links_proto protoreflect.FileDescriptor
 
-const file_actors_feature_directs_personal_links_proto_rawDesc = "" +
+const file_actors_feature_chats_directs_personal_links_proto_rawDesc = "" +
 	"\n" +
-	"+actors/feature/directs/personal_links.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\x18\n" +
+	"1actors/feature/chats/directs/personal_links.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\x18\n" +
 	"\x16GetPersonalLinkRequest\"N\n" +
 	"\x17GetPersonalLinkResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x1d\n" +
@@ -829,19 +829,19 @@ const file_actors_feature_directs_personal_links_proto_rawDesc = "" +
 	"\vinvite link\x1a#ссылка-приглашение\"\f邀请链接Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_directs_personal_links_proto_rawDescOnce sync.Once
-	file_actors_feature_directs_personal_links_proto_rawDescData []byte
+	file_actors_feature_chats_directs_personal_links_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_directs_personal_links_proto_rawDescData []byte
 )
 
-func file_actors_feature_directs_personal_links_proto_rawDescGZIP() []byte {
-	file_actors_feature_directs_personal_links_proto_rawDescOnce.Do(func() {
-		file_actors_feature_directs_personal_links_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_directs_personal_links_proto_rawDesc), len(file_actors_feature_directs_personal_links_proto_rawDesc)))
+func file_actors_feature_chats_directs_personal_links_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_directs_personal_links_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_directs_personal_links_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_directs_personal_links_proto_rawDesc), len(file_actors_feature_chats_directs_personal_links_proto_rawDesc)))
 	})
-	return file_actors_feature_directs_personal_links_proto_rawDescData
+	return file_actors_feature_chats_directs_personal_links_proto_rawDescData
 }
 
-var file_actors_feature_directs_personal_links_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
-var file_actors_feature_directs_personal_links_proto_goTypes = []any{
+var file_actors_feature_chats_directs_personal_links_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_actors_feature_chats_directs_personal_links_proto_goTypes = []any{
 	(*GetPersonalLinkRequest)(nil),      // 0: kith.v1.GetPersonalLinkRequest
 	(*GetPersonalLinkResponse)(nil),     // 1: kith.v1.GetPersonalLinkResponse
 	(*CreatePersonalLinkRequest)(nil),   // 2: kith.v1.CreatePersonalLinkRequest
@@ -859,7 +859,7 @@ var file_actors_feature_directs_personal_links_proto_goTypes = []any{
 	(*PersonalLink)(nil),                // 14: kith.v1.PersonalLink
 	(Conversation_Type)(0),              // 15: kith.v1.Conversation.Type
 }
-var file_actors_feature_directs_personal_links_proto_depIdxs = []int32{
+var file_actors_feature_chats_directs_personal_links_proto_depIdxs = []int32{
 	7,  // 0: kith.v1.CheckPersonalLinkResponse.owner:type_name -> kith.v1.ResolvePersonalLinkResponse
 	13, // 1: kith.v1.CheckPersonalLinkResponse.summary:type_name -> kith.v1.InviteSummary
 	15, // 2: kith.v1.GetInvitePreviewResponse.type:type_name -> kith.v1.Conversation.Type
@@ -885,9 +885,9 @@ var file_actors_feature_directs_personal_links_proto_depIdxs = []int32{
 	0,  // [0:4] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_directs_personal_links_proto_init() }
-func file_actors_feature_directs_personal_links_proto_init() {
-	if File_actors_feature_directs_personal_links_proto != nil {
+func init() { file_actors_feature_chats_directs_personal_links_proto_init() }
+func file_actors_feature_chats_directs_personal_links_proto_init() {
+	if File_actors_feature_chats_directs_personal_links_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
@@ -896,17 +896,17 @@ func file_actors_feature_directs_personal_links_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_directs_personal_links_proto_rawDesc), len(file_actors_feature_directs_personal_links_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_directs_personal_links_proto_rawDesc), len(file_actors_feature_chats_directs_personal_links_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
-		GoTypes:           file_actors_feature_directs_personal_links_proto_goTypes,
-		DependencyIndexes: file_actors_feature_directs_personal_links_proto_depIdxs,
-		MessageInfos:      file_actors_feature_directs_personal_links_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_directs_personal_links_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_directs_personal_links_proto_depIdxs,
+		MessageInfos:      file_actors_feature_chats_directs_personal_links_proto_msgTypes,
 	}.Build()
-	File_actors_feature_directs_personal_links_proto = out.File
-	file_actors_feature_directs_personal_links_proto_goTypes = nil
-	file_actors_feature_directs_personal_links_proto_depIdxs = nil
+	File_actors_feature_chats_directs_personal_links_proto = out.File
+	file_actors_feature_chats_directs_personal_links_proto_goTypes = nil
+	file_actors_feature_chats_directs_personal_links_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/pins/pins.proto
+// source: actors/feature/messaging/pins/pins.proto
 
 package pb
 
@@ -33,7 +33,7 @@ type PinRequest struct {
 
 func (x *PinRequest) Reset() {
 	*x = PinRequest{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +45,7 @@ func (x *PinRequest) String() string {
 func (*PinRequest) ProtoMessage() {}
 
 func (x *PinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +58,7 @@ func (x *PinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinRequest.ProtoReflect.Descriptor instead.
 func (*PinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *PinRequest) GetConversationId() uint64 {
@@ -91,7 +91,7 @@ type PinResponse struct {
 
 func (x *PinResponse) Reset() {
 	*x = PinResponse{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -103,7 +103,7 @@ func (x *PinResponse) String() string {
 func (*PinResponse) ProtoMessage() {}
 
 func (x *PinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -116,7 +116,7 @@ func (x *PinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinResponse.ProtoReflect.Descriptor instead.
 func (*PinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *PinResponse) GetSeq() uint64 {
@@ -138,7 +138,7 @@ type UnpinRequest struct {
 
 func (x *UnpinRequest) Reset() {
 	*x = UnpinRequest{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -150,7 +150,7 @@ func (x *UnpinRequest) String() string {
 func (*UnpinRequest) ProtoMessage() {}
 
 func (x *UnpinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -163,7 +163,7 @@ func (x *UnpinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnpinRequest.ProtoReflect.Descriptor instead.
 func (*UnpinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *UnpinRequest) GetConversationId() uint64 {
@@ -196,7 +196,7 @@ type UnpinResponse struct {
 
 func (x *UnpinResponse) Reset() {
 	*x = UnpinResponse{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -208,7 +208,7 @@ func (x *UnpinResponse) String() string {
 func (*UnpinResponse) ProtoMessage() {}
 
 func (x *UnpinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -221,7 +221,7 @@ func (x *UnpinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnpinResponse.ProtoReflect.Descriptor instead.
 func (*UnpinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *UnpinResponse) GetSeq() uint64 {
@@ -241,7 +241,7 @@ type ListPinsRequest struct {
 
 func (x *ListPinsRequest) Reset() {
 	*x = ListPinsRequest{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -253,7 +253,7 @@ func (x *ListPinsRequest) String() string {
 func (*ListPinsRequest) ProtoMessage() {}
 
 func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -266,7 +266,7 @@ func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsRequest.ProtoReflect.Descriptor instead.
 func (*ListPinsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListPinsRequest) GetConversationId() uint64 {
@@ -295,7 +295,7 @@ type ListPinsResponse struct {
 
 func (x *ListPinsResponse) Reset() {
 	*x = ListPinsResponse{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -307,7 +307,7 @@ func (x *ListPinsResponse) String() string {
 func (*ListPinsResponse) ProtoMessage() {}
 
 func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -320,7 +320,7 @@ func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsResponse.ProtoReflect.Descriptor instead.
 func (*ListPinsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListPinsResponse) GetPins() []*PinItem {
@@ -348,7 +348,7 @@ type PinItem struct {
 
 func (x *PinItem) Reset() {
 	*x = PinItem{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -360,7 +360,7 @@ func (x *PinItem) String() string {
 func (*PinItem) ProtoMessage() {}
 
 func (x *PinItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -373,7 +373,7 @@ func (x *PinItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinItem.ProtoReflect.Descriptor instead.
 func (*PinItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PinItem) GetMessage() *Event {
@@ -407,7 +407,7 @@ type Pinned struct {
 
 func (x *Pinned) Reset() {
 	*x = Pinned{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -419,7 +419,7 @@ func (x *Pinned) String() string {
 func (*Pinned) ProtoMessage() {}
 
 func (x *Pinned) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -432,7 +432,7 @@ func (x *Pinned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pinned.ProtoReflect.Descriptor instead.
 func (*Pinned) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Pinned) GetSeq() uint64 {
@@ -452,7 +452,7 @@ type Unpinned struct {
 
 func (x *Unpinned) Reset() {
 	*x = Unpinned{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -464,7 +464,7 @@ func (x *Unpinned) String() string {
 func (*Unpinned) ProtoMessage() {}
 
 func (x *Unpinned) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -477,7 +477,7 @@ func (x *Unpinned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpinned.ProtoReflect.Descriptor instead.
 func (*Unpinned) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Unpinned) GetSeq() uint64 {
@@ -499,7 +499,7 @@ type PinnedMessage struct {
 
 func (x *PinnedMessage) Reset() {
 	*x = PinnedMessage{}
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -511,7 +511,7 @@ func (x *PinnedMessage) String() string {
 func (*PinnedMessage) ProtoMessage() {}
 
 func (x *PinnedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pins_pins_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_pins_pins_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -524,7 +524,7 @@ func (x *PinnedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinnedMessage.ProtoReflect.Descriptor instead.
 func (*PinnedMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pins_pins_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_pins_pins_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PinnedMessage) GetBy() uint32 {
@@ -548,11 +548,11 @@ func (x *PinnedMessage) GetSeq() uint64 {
 	return 0
 }
 
-var File_actors_feature_pins_pins_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_pins_pins_proto protoreflect.FileDescriptor
 
-const file_actors_feature_pins_pins_proto_rawDesc = "" +
+const file_actors_feature_messaging_pins_pins_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/pins/pins.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"f\n" +
+	"(actors/feature/messaging/pins/pins.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"f\n" +
 	"\n" +
 	"PinRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -592,19 +592,19 @@ const file_actors_feature_pins_pins_proto_rawDesc = "" +
 	"\x04List\x12\x18.kith.v1.ListPinsRequest\x1a\x19.kith.v1.ListPinsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_pins_pins_proto_rawDescOnce sync.Once
-	file_actors_feature_pins_pins_proto_rawDescData []byte
+	file_actors_feature_messaging_pins_pins_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_pins_pins_proto_rawDescData []byte
 )
 
-func file_actors_feature_pins_pins_proto_rawDescGZIP() []byte {
-	file_actors_feature_pins_pins_proto_rawDescOnce.Do(func() {
-		file_actors_feature_pins_pins_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_pins_pins_proto_rawDesc), len(file_actors_feature_pins_pins_proto_rawDesc)))
+func file_actors_feature_messaging_pins_pins_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_pins_pins_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_pins_pins_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_pins_pins_proto_rawDesc), len(file_actors_feature_messaging_pins_pins_proto_rawDesc)))
 	})
-	return file_actors_feature_pins_pins_proto_rawDescData
+	return file_actors_feature_messaging_pins_pins_proto_rawDescData
 }
 
-var file_actors_feature_pins_pins_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-var file_actors_feature_pins_pins_proto_goTypes = []any{
+var file_actors_feature_messaging_pins_pins_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_actors_feature_messaging_pins_pins_proto_goTypes = []any{
 	(*PinRequest)(nil),       // 0: kith.v1.PinRequest
 	(*PinResponse)(nil),      // 1: kith.v1.PinResponse
 	(*UnpinRequest)(nil),     // 2: kith.v1.UnpinRequest
@@ -617,7 +617,7 @@ var file_actors_feature_pins_pins_proto_goTypes = []any{
 	(*PinnedMessage)(nil),    // 9: kith.v1.PinnedMessage
 	(*Event)(nil),            // 10: kith.v1.Event
 }
-var file_actors_feature_pins_pins_proto_depIdxs = []int32{
+var file_actors_feature_messaging_pins_pins_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.ListPinsResponse.pins:type_name -> kith.v1.PinItem
 	10, // 1: kith.v1.PinItem.message:type_name -> kith.v1.Event
 	0,  // 2: kith.v1.Pins.Pin:input_type -> kith.v1.PinRequest
@@ -633,9 +633,9 @@ var file_actors_feature_pins_pins_proto_depIdxs = []int32{
 	0,  // [0:2] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_pins_pins_proto_init() }
-func file_actors_feature_pins_pins_proto_init() {
-	if File_actors_feature_pins_pins_proto != nil {
+func init() { file_actors_feature_messaging_pins_pins_proto_init() }
+func file_actors_feature_messaging_pins_pins_proto_init() {
+	if File_actors_feature_messaging_pins_pins_proto != nil {
 		return
 	}
 	file_actors_pb_kernel_proto_init()
@@ -644,17 +644,17 @@ func file_actors_feature_pins_pins_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_pins_pins_proto_rawDesc), len(file_actors_feature_pins_pins_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_pins_pins_proto_rawDesc), len(file_actors_feature_messaging_pins_pins_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_pins_pins_proto_goTypes,
-		DependencyIndexes: file_actors_feature_pins_pins_proto_depIdxs,
-		MessageInfos:      file_actors_feature_pins_pins_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_pins_pins_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_pins_pins_proto_depIdxs,
+		MessageInfos:      file_actors_feature_messaging_pins_pins_proto_msgTypes,
 	}.Build()
-	File_actors_feature_pins_pins_proto = out.File
-	file_actors_feature_pins_pins_proto_goTypes = nil
-	file_actors_feature_pins_pins_proto_depIdxs = nil
+	File_actors_feature_messaging_pins_pins_proto = out.File
+	file_actors_feature_messaging_pins_pins_proto_goTypes = nil
+	file_actors_feature_messaging_pins_pins_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/places/places.proto
+// source: actors/feature/location/places/places.proto
 
 package pb
 
@@ -34,7 +34,7 @@ type PutPlaceRequest struct {
 
 func (x *PutPlaceRequest) Reset() {
 	*x = PutPlaceRequest{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[0]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -46,7 +46,7 @@ func (x *PutPlaceRequest) String() string {
 func (*PutPlaceRequest) ProtoMessage() {}
 
 func (x *PutPlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[0]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -59,7 +59,7 @@ func (x *PutPlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPlaceRequest.ProtoReflect.Descriptor instead.
 func (*PutPlaceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *PutPlaceRequest) GetRequestId() string {
@@ -105,7 +105,7 @@ type PutPlaceResponse struct {
 
 func (x *PutPlaceResponse) Reset() {
 	*x = PutPlaceResponse{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[1]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -117,7 +117,7 @@ func (x *PutPlaceResponse) String() string {
 func (*PutPlaceResponse) ProtoMessage() {}
 
 func (x *PutPlaceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[1]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -130,7 +130,7 @@ func (x *PutPlaceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPlaceResponse.ProtoReflect.Descriptor instead.
 func (*PutPlaceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{1}
 }
 
 type RemovePlaceRequest struct {
@@ -143,7 +143,7 @@ type RemovePlaceRequest struct {
 
 func (x *RemovePlaceRequest) Reset() {
 	*x = RemovePlaceRequest{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[2]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -155,7 +155,7 @@ func (x *RemovePlaceRequest) String() string {
 func (*RemovePlaceRequest) ProtoMessage() {}
 
 func (x *RemovePlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[2]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -168,7 +168,7 @@ func (x *RemovePlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovePlaceRequest.ProtoReflect.Descriptor instead.
 func (*RemovePlaceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RemovePlaceRequest) GetRequestId() string {
@@ -193,7 +193,7 @@ type RemovePlaceResponse struct {
 
 func (x *RemovePlaceResponse) Reset() {
 	*x = RemovePlaceResponse{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[3]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -205,7 +205,7 @@ func (x *RemovePlaceResponse) String() string {
 func (*RemovePlaceResponse) ProtoMessage() {}
 
 func (x *RemovePlaceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[3]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -218,7 +218,7 @@ func (x *RemovePlaceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovePlaceResponse.ProtoReflect.Descriptor instead.
 func (*RemovePlaceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{3}
 }
 
 type GetPlaceRequest struct {
@@ -230,7 +230,7 @@ type GetPlaceRequest struct {
 
 func (x *GetPlaceRequest) Reset() {
 	*x = GetPlaceRequest{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[4]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -242,7 +242,7 @@ func (x *GetPlaceRequest) String() string {
 func (*GetPlaceRequest) ProtoMessage() {}
 
 func (x *GetPlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[4]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -255,7 +255,7 @@ func (x *GetPlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPlaceRequest.ProtoReflect.Descriptor instead.
 func (*GetPlaceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetPlaceRequest) GetConversationId() uint64 {
@@ -274,7 +274,7 @@ type GetPlaceResponse struct {
 
 func (x *GetPlaceResponse) Reset() {
 	*x = GetPlaceResponse{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[5]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -286,7 +286,7 @@ func (x *GetPlaceResponse) String() string {
 func (*GetPlaceResponse) ProtoMessage() {}
 
 func (x *GetPlaceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[5]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -299,7 +299,7 @@ func (x *GetPlaceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPlaceResponse.ProtoReflect.Descriptor instead.
 func (*GetPlaceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetPlaceResponse) GetPlace() *Place {
@@ -320,7 +320,7 @@ type AroundPlacesRequest struct {
 
 func (x *AroundPlacesRequest) Reset() {
 	*x = AroundPlacesRequest{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[6]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -332,7 +332,7 @@ func (x *AroundPlacesRequest) String() string {
 func (*AroundPlacesRequest) ProtoMessage() {}
 
 func (x *AroundPlacesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[6]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -345,7 +345,7 @@ func (x *AroundPlacesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AroundPlacesRequest.ProtoReflect.Descriptor instead.
 func (*AroundPlacesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AroundPlacesRequest) GetDistrict() uint64 {
@@ -381,7 +381,7 @@ type AroundPlacesResponse struct {
 
 func (x *AroundPlacesResponse) Reset() {
 	*x = AroundPlacesResponse{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[7]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -393,7 +393,7 @@ func (x *AroundPlacesResponse) String() string {
 func (*AroundPlacesResponse) ProtoMessage() {}
 
 func (x *AroundPlacesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[7]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -406,7 +406,7 @@ func (x *AroundPlacesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AroundPlacesResponse.ProtoReflect.Descriptor instead.
 func (*AroundPlacesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *AroundPlacesResponse) GetPlaces() []*Place {
@@ -431,7 +431,7 @@ type OwnPlacesRequest struct {
 
 func (x *OwnPlacesRequest) Reset() {
 	*x = OwnPlacesRequest{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[8]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +443,7 @@ func (x *OwnPlacesRequest) String() string {
 func (*OwnPlacesRequest) ProtoMessage() {}
 
 func (x *OwnPlacesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[8]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +456,7 @@ func (x *OwnPlacesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnPlacesRequest.ProtoReflect.Descriptor instead.
 func (*OwnPlacesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{8}
 }
 
 type OwnPlacesResponse struct {
@@ -468,7 +468,7 @@ type OwnPlacesResponse struct {
 
 func (x *OwnPlacesResponse) Reset() {
 	*x = OwnPlacesResponse{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[9]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -480,7 +480,7 @@ func (x *OwnPlacesResponse) String() string {
 func (*OwnPlacesResponse) ProtoMessage() {}
 
 func (x *OwnPlacesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[9]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -493,7 +493,7 @@ func (x *OwnPlacesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnPlacesResponse.ProtoReflect.Descriptor instead.
 func (*OwnPlacesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OwnPlacesResponse) GetConversationIds() []uint64 {
@@ -521,7 +521,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[10]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -533,7 +533,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[10]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -546,7 +546,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Place) GetConversationId() uint64 {
@@ -615,7 +615,7 @@ type RefreshPlaceRequest struct {
 
 func (x *RefreshPlaceRequest) Reset() {
 	*x = RefreshPlaceRequest{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[11]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +627,7 @@ func (x *RefreshPlaceRequest) String() string {
 func (*RefreshPlaceRequest) ProtoMessage() {}
 
 func (x *RefreshPlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[11]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +640,7 @@ func (x *RefreshPlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshPlaceRequest.ProtoReflect.Descriptor instead.
 func (*RefreshPlaceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RefreshPlaceRequest) GetUnfit() uint64 {
@@ -665,7 +665,7 @@ type RefreshPlaceResponse struct {
 
 func (x *RefreshPlaceResponse) Reset() {
 	*x = RefreshPlaceResponse{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[12]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -677,7 +677,7 @@ func (x *RefreshPlaceResponse) String() string {
 func (*RefreshPlaceResponse) ProtoMessage() {}
 
 func (x *RefreshPlaceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[12]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -690,7 +690,7 @@ func (x *RefreshPlaceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshPlaceResponse.ProtoReflect.Descriptor instead.
 func (*RefreshPlaceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{12}
 }
 
 type UpdateDistrictPlaceRequest struct {
@@ -704,7 +704,7 @@ type UpdateDistrictPlaceRequest struct {
 
 func (x *UpdateDistrictPlaceRequest) Reset() {
 	*x = UpdateDistrictPlaceRequest{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[13]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -716,7 +716,7 @@ func (x *UpdateDistrictPlaceRequest) String() string {
 func (*UpdateDistrictPlaceRequest) ProtoMessage() {}
 
 func (x *UpdateDistrictPlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[13]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -729,7 +729,7 @@ func (x *UpdateDistrictPlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateDistrictPlaceRequest.ProtoReflect.Descriptor instead.
 func (*UpdateDistrictPlaceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UpdateDistrictPlaceRequest) GetConversationId() uint64 {
@@ -761,7 +761,7 @@ type UpdateDistrictPlaceResponse struct {
 
 func (x *UpdateDistrictPlaceResponse) Reset() {
 	*x = UpdateDistrictPlaceResponse{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[14]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -773,7 +773,7 @@ func (x *UpdateDistrictPlaceResponse) String() string {
 func (*UpdateDistrictPlaceResponse) ProtoMessage() {}
 
 func (x *UpdateDistrictPlaceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[14]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -786,7 +786,7 @@ func (x *UpdateDistrictPlaceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateDistrictPlaceResponse.ProtoReflect.Descriptor instead.
 func (*UpdateDistrictPlaceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{14}
 }
 
 type CountPlaceRequest struct {
@@ -799,7 +799,7 @@ type CountPlaceRequest struct {
 
 func (x *CountPlaceRequest) Reset() {
 	*x = CountPlaceRequest{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[15]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +811,7 @@ func (x *CountPlaceRequest) String() string {
 func (*CountPlaceRequest) ProtoMessage() {}
 
 func (x *CountPlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[15]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +824,7 @@ func (x *CountPlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountPlaceRequest.ProtoReflect.Descriptor instead.
 func (*CountPlaceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CountPlaceRequest) GetConversationId() uint64 {
@@ -849,7 +849,7 @@ type CountPlaceResponse struct {
 
 func (x *CountPlaceResponse) Reset() {
 	*x = CountPlaceResponse{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[16]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -861,7 +861,7 @@ func (x *CountPlaceResponse) String() string {
 func (*CountPlaceResponse) ProtoMessage() {}
 
 func (x *CountPlaceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[16]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -874,7 +874,7 @@ func (x *CountPlaceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountPlaceResponse.ProtoReflect.Descriptor instead.
 func (*CountPlaceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{16}
 }
 
 // PlaceChanged is sent to a conversation's members when it is added to the map, moved or removed. It omits
@@ -887,7 +887,7 @@ type PlaceChanged struct {
 
 func (x *PlaceChanged) Reset() {
 	*x = PlaceChanged{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[17]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -899,7 +899,7 @@ func (x *PlaceChanged) String() string {
 func (*PlaceChanged) ProtoMessage() {}
 
 func (x *PlaceChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[17]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -912,7 +912,7 @@ func (x *PlaceChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceChanged.ProtoReflect.Descriptor instead.
 func (*PlaceChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{17}
 }
 
 // PlaceLocation stores a conversation's position on the map. It counts as personal data of the user who
@@ -930,7 +930,7 @@ type PlaceLocation struct {
 
 func (x *PlaceLocation) Reset() {
 	*x = PlaceLocation{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[18]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -942,7 +942,7 @@ func (x *PlaceLocation) String() string {
 func (*PlaceLocation) ProtoMessage() {}
 
 func (x *PlaceLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[18]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,7 +955,7 @@ func (x *PlaceLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceLocation.ProtoReflect.Descriptor instead.
 func (*PlaceLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PlaceLocation) GetUserId() string {
@@ -1003,7 +1003,7 @@ type DistrictPlace struct {
 
 func (x *DistrictPlace) Reset() {
 	*x = DistrictPlace{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[19]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1015,7 +1015,7 @@ func (x *DistrictPlace) String() string {
 func (*DistrictPlace) ProtoMessage() {}
 
 func (x *DistrictPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[19]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1028,7 +1028,7 @@ func (x *DistrictPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrictPlace.ProtoReflect.Descriptor instead.
 func (*DistrictPlace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{19}
 }
 
 // An OwnPlace is a conversation that the user has put on the map.
@@ -1040,7 +1040,7 @@ type OwnPlace struct {
 
 func (x *OwnPlace) Reset() {
 	*x = OwnPlace{}
-	mi := &file_actors_feature_places_places_proto_msgTypes[20]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1052,7 @@ func (x *OwnPlace) String() string {
 func (*OwnPlace) ProtoMessage() {}
 
 func (x *OwnPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_places_places_proto_msgTypes[20]
+	mi := &file_actors_feature_location_places_places_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,14 +1065,14 @@ func (x *OwnPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnPlace.ProtoReflect.Descriptor instead.
 func (*OwnPlace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_location_places_places_proto_rawDescGZIP(), []int{20}
 }
 
-var File_actors_feature_places_places_proto protoreflect.FileDescriptor
+var File_actors_feature_location_places_places_proto protoreflect.FileDescriptor
 
-const file_actors_feature_places_places_proto_rawDesc = "" +
+const file_actors_feature_location_places_places_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/places/places.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\xa9\x01\n" +
+	"+actors/feature/location/places/places.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\xa9\x01\n" +
 	"\x0fPutPlaceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
@@ -1142,19 +1142,19 @@ const file_actors_feature_places_places_proto_rawDesc = "" +
 	"\x05Count\x12\x1a.kith.v1.CountPlaceRequest\x1a\x1b.kith.v1.CountPlaceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_places_places_proto_rawDescOnce sync.Once
-	file_actors_feature_places_places_proto_rawDescData []byte
+	file_actors_feature_location_places_places_proto_rawDescOnce sync.Once
+	file_actors_feature_location_places_places_proto_rawDescData []byte
 )
 
-func file_actors_feature_places_places_proto_rawDescGZIP() []byte {
-	file_actors_feature_places_places_proto_rawDescOnce.Do(func() {
-		file_actors_feature_places_places_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_places_places_proto_rawDesc), len(file_actors_feature_places_places_proto_rawDesc)))
+func file_actors_feature_location_places_places_proto_rawDescGZIP() []byte {
+	file_actors_feature_location_places_places_proto_rawDescOnce.Do(func() {
+		file_actors_feature_location_places_places_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_location_places_places_proto_rawDesc), len(file_actors_feature_location_places_places_proto_rawDesc)))
 	})
-	return file_actors_feature_places_places_proto_rawDescData
+	return file_actors_feature_location_places_places_proto_rawDescData
 }
 
-var file_actors_feature_places_places_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
-var file_actors_feature_places_places_proto_goTypes = []any{
+var file_actors_feature_location_places_places_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_actors_feature_location_places_places_proto_goTypes = []any{
 	(*PutPlaceRequest)(nil),             // 0: kith.v1.PutPlaceRequest
 	(*PutPlaceResponse)(nil),            // 1: kith.v1.PutPlaceResponse
 	(*RemovePlaceRequest)(nil),          // 2: kith.v1.RemovePlaceRequest
@@ -1178,7 +1178,7 @@ var file_actors_feature_places_places_proto_goTypes = []any{
 	(*OwnPlace)(nil),                    // 20: kith.v1.OwnPlace
 	(Conversation_Type)(0),              // 21: kith.v1.Conversation.Type
 }
-var file_actors_feature_places_places_proto_depIdxs = []int32{
+var file_actors_feature_location_places_places_proto_depIdxs = []int32{
 	10, // 0: kith.v1.GetPlaceResponse.place:type_name -> kith.v1.Place
 	10, // 1: kith.v1.AroundPlacesResponse.places:type_name -> kith.v1.Place
 	21, // 2: kith.v1.Place.type:type_name -> kith.v1.Conversation.Type
@@ -1205,9 +1205,9 @@ var file_actors_feature_places_places_proto_depIdxs = []int32{
 	0,  // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_places_places_proto_init() }
-func file_actors_feature_places_places_proto_init() {
-	if File_actors_feature_places_places_proto != nil {
+func init() { file_actors_feature_location_places_places_proto_init() }
+func file_actors_feature_location_places_places_proto_init() {
+	if File_actors_feature_location_places_places_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
@@ -1216,17 +1216,17 @@ func file_actors_feature_places_places_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_places_places_proto_rawDesc), len(file_actors_feature_places_places_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_location_places_places_proto_rawDesc), len(file_actors_feature_location_places_places_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_places_places_proto_goTypes,
-		DependencyIndexes: file_actors_feature_places_places_proto_depIdxs,
-		MessageInfos:      file_actors_feature_places_places_proto_msgTypes,
+		GoTypes:           file_actors_feature_location_places_places_proto_goTypes,
+		DependencyIndexes: file_actors_feature_location_places_places_proto_depIdxs,
+		MessageInfos:      file_actors_feature_location_places_places_proto_msgTypes,
 	}.Build()
-	File_actors_feature_places_places_proto = out.File
-	file_actors_feature_places_places_proto_goTypes = nil
-	file_actors_feature_places_places_proto_depIdxs = nil
+	File_actors_feature_location_places_places_proto = out.File
+	file_actors_feature_location_places_places_proto_goTypes = nil
+	file_actors_feature_location_places_places_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/polls/polls.proto
+// source: actors/feature/messaging/polls/polls.proto
 
 package pb
 
@@ -44,7 +44,7 @@ type CreatePollRequest struct {
 
 func (x *CreatePollRequest) Reset() {
 	*x = CreatePollRequest{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -56,7 +56,7 @@ func (x *CreatePollRequest) String() string {
 func (*CreatePollRequest) ProtoMessage() {}
 
 func (x *CreatePollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -69,7 +69,7 @@ func (x *CreatePollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePollRequest.ProtoReflect.Descriptor instead.
 func (*CreatePollRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CreatePollRequest) GetConversationId() uint64 {
@@ -175,7 +175,7 @@ type PollQuiz struct {
 
 func (x *PollQuiz) Reset() {
 	*x = PollQuiz{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -187,7 +187,7 @@ func (x *PollQuiz) String() string {
 func (*PollQuiz) ProtoMessage() {}
 
 func (x *PollQuiz) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -200,7 +200,7 @@ func (x *PollQuiz) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollQuiz.ProtoReflect.Descriptor instead.
 func (*PollQuiz) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *PollQuiz) GetOption() uint32 {
@@ -227,7 +227,7 @@ type CreatePollResponse struct {
 
 func (x *CreatePollResponse) Reset() {
 	*x = CreatePollResponse{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -239,7 +239,7 @@ func (x *CreatePollResponse) String() string {
 func (*CreatePollResponse) ProtoMessage() {}
 
 func (x *CreatePollResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -252,7 +252,7 @@ func (x *CreatePollResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePollResponse.ProtoReflect.Descriptor instead.
 func (*CreatePollResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreatePollResponse) GetSeq() uint64 {
@@ -283,7 +283,7 @@ type PollVoteRequest struct {
 
 func (x *PollVoteRequest) Reset() {
 	*x = PollVoteRequest{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -295,7 +295,7 @@ func (x *PollVoteRequest) String() string {
 func (*PollVoteRequest) ProtoMessage() {}
 
 func (x *PollVoteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -308,7 +308,7 @@ func (x *PollVoteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollVoteRequest.ProtoReflect.Descriptor instead.
 func (*PollVoteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PollVoteRequest) GetConversationId() uint64 {
@@ -349,7 +349,7 @@ type PollVoteResponse struct {
 
 func (x *PollVoteResponse) Reset() {
 	*x = PollVoteResponse{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -361,7 +361,7 @@ func (x *PollVoteResponse) String() string {
 func (*PollVoteResponse) ProtoMessage() {}
 
 func (x *PollVoteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -374,7 +374,7 @@ func (x *PollVoteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollVoteResponse.ProtoReflect.Descriptor instead.
 func (*PollVoteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PollVoteResponse) GetSeq() uint64 {
@@ -396,7 +396,7 @@ type ClosePollRequest struct {
 
 func (x *ClosePollRequest) Reset() {
 	*x = ClosePollRequest{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +408,7 @@ func (x *ClosePollRequest) String() string {
 func (*ClosePollRequest) ProtoMessage() {}
 
 func (x *ClosePollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +421,7 @@ func (x *ClosePollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePollRequest.ProtoReflect.Descriptor instead.
 func (*ClosePollRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ClosePollRequest) GetConversationId() uint64 {
@@ -454,7 +454,7 @@ type ClosePollResponse struct {
 
 func (x *ClosePollResponse) Reset() {
 	*x = ClosePollResponse{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +466,7 @@ func (x *ClosePollResponse) String() string {
 func (*ClosePollResponse) ProtoMessage() {}
 
 func (x *ClosePollResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +479,7 @@ func (x *ClosePollResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePollResponse.ProtoReflect.Descriptor instead.
 func (*ClosePollResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ClosePollResponse) GetSeq() uint64 {
@@ -498,7 +498,7 @@ type PollTimeOutRequest struct {
 
 func (x *PollTimeOutRequest) Reset() {
 	*x = PollTimeOutRequest{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -510,7 +510,7 @@ func (x *PollTimeOutRequest) String() string {
 func (*PollTimeOutRequest) ProtoMessage() {}
 
 func (x *PollTimeOutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -523,7 +523,7 @@ func (x *PollTimeOutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollTimeOutRequest.ProtoReflect.Descriptor instead.
 func (*PollTimeOutRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PollTimeOutRequest) GetSeq() uint64 {
@@ -541,7 +541,7 @@ type PollTimeOutResponse struct {
 
 func (x *PollTimeOutResponse) Reset() {
 	*x = PollTimeOutResponse{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +553,7 @@ func (x *PollTimeOutResponse) String() string {
 func (*PollTimeOutResponse) ProtoMessage() {}
 
 func (x *PollTimeOutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +566,7 @@ func (x *PollTimeOutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollTimeOutResponse.ProtoReflect.Descriptor instead.
 func (*PollTimeOutResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{8}
 }
 
 type ListPollsRequest struct {
@@ -579,7 +579,7 @@ type ListPollsRequest struct {
 
 func (x *ListPollsRequest) Reset() {
 	*x = ListPollsRequest{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +591,7 @@ func (x *ListPollsRequest) String() string {
 func (*ListPollsRequest) ProtoMessage() {}
 
 func (x *ListPollsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +604,7 @@ func (x *ListPollsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPollsRequest.ProtoReflect.Descriptor instead.
 func (*ListPollsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListPollsRequest) GetConversationId() uint64 {
@@ -632,7 +632,7 @@ type ListPollsResponse struct {
 
 func (x *ListPollsResponse) Reset() {
 	*x = ListPollsResponse{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +644,7 @@ func (x *ListPollsResponse) String() string {
 func (*ListPollsResponse) ProtoMessage() {}
 
 func (x *ListPollsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +657,7 @@ func (x *ListPollsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPollsResponse.ProtoReflect.Descriptor instead.
 func (*ListPollsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListPollsResponse) GetPolls() []*PollItem {
@@ -685,7 +685,7 @@ type PollItem struct {
 
 func (x *PollItem) Reset() {
 	*x = PollItem{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -697,7 +697,7 @@ func (x *PollItem) String() string {
 func (*PollItem) ProtoMessage() {}
 
 func (x *PollItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -710,7 +710,7 @@ func (x *PollItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollItem.ProtoReflect.Descriptor instead.
 func (*PollItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PollItem) GetSeq() uint64 {
@@ -788,7 +788,7 @@ type PollResult struct {
 
 func (x *PollResult) Reset() {
 	*x = PollResult{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +800,7 @@ func (x *PollResult) String() string {
 func (*PollResult) ProtoMessage() {}
 
 func (x *PollResult) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +813,7 @@ func (x *PollResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollResult.ProtoReflect.Descriptor instead.
 func (*PollResult) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PollResult) GetVotes() []uint32 {
@@ -851,7 +851,7 @@ type PollVotersRequest struct {
 
 func (x *PollVotersRequest) Reset() {
 	*x = PollVotersRequest{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -863,7 +863,7 @@ func (x *PollVotersRequest) String() string {
 func (*PollVotersRequest) ProtoMessage() {}
 
 func (x *PollVotersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -876,7 +876,7 @@ func (x *PollVotersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollVotersRequest.ProtoReflect.Descriptor instead.
 func (*PollVotersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PollVotersRequest) GetConversationId() uint64 {
@@ -924,7 +924,7 @@ type PollVotersResponse struct {
 
 func (x *PollVotersResponse) Reset() {
 	*x = PollVotersResponse{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -936,7 +936,7 @@ func (x *PollVotersResponse) String() string {
 func (*PollVotersResponse) ProtoMessage() {}
 
 func (x *PollVotersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -949,7 +949,7 @@ func (x *PollVotersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollVotersResponse.ProtoReflect.Descriptor instead.
 func (*PollVotersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PollVotersResponse) GetVoters() []*PollVoter {
@@ -976,7 +976,7 @@ type PollVoter struct {
 
 func (x *PollVoter) Reset() {
 	*x = PollVoter{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -988,7 +988,7 @@ func (x *PollVoter) String() string {
 func (*PollVoter) ProtoMessage() {}
 
 func (x *PollVoter) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1001,7 +1001,7 @@ func (x *PollVoter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollVoter.ProtoReflect.Descriptor instead.
 func (*PollVoter) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PollVoter) GetUserId() string {
@@ -1029,7 +1029,7 @@ type PollVoted struct {
 
 func (x *PollVoted) Reset() {
 	*x = PollVoted{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1041,7 +1041,7 @@ func (x *PollVoted) String() string {
 func (*PollVoted) ProtoMessage() {}
 
 func (x *PollVoted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1054,7 +1054,7 @@ func (x *PollVoted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollVoted.ProtoReflect.Descriptor instead.
 func (*PollVoted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PollVoted) GetSeq() uint64 {
@@ -1074,7 +1074,7 @@ type PollClosed struct {
 
 func (x *PollClosed) Reset() {
 	*x = PollClosed{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1086,7 +1086,7 @@ func (x *PollClosed) String() string {
 func (*PollClosed) ProtoMessage() {}
 
 func (x *PollClosed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1099,7 +1099,7 @@ func (x *PollClosed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollClosed.ProtoReflect.Descriptor instead.
 func (*PollClosed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PollClosed) GetSeq() uint64 {
@@ -1124,7 +1124,7 @@ type Poll struct {
 
 func (x *Poll) Reset() {
 	*x = Poll{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1136,7 +1136,7 @@ func (x *Poll) String() string {
 func (*Poll) ProtoMessage() {}
 
 func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1149,7 +1149,7 @@ func (x *Poll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Poll.ProtoReflect.Descriptor instead.
 func (*Poll) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Poll) GetOptions() []string {
@@ -1205,7 +1205,7 @@ type PollTally struct {
 
 func (x *PollTally) Reset() {
 	*x = PollTally{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1217,7 +1217,7 @@ func (x *PollTally) String() string {
 func (*PollTally) ProtoMessage() {}
 
 func (x *PollTally) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1230,7 +1230,7 @@ func (x *PollTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollTally.ProtoReflect.Descriptor instead.
 func (*PollTally) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PollTally) GetResult() *PollResult {
@@ -1257,7 +1257,7 @@ type PollVote struct {
 
 func (x *PollVote) Reset() {
 	*x = PollVote{}
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1269,7 @@ func (x *PollVote) String() string {
 func (*PollVote) ProtoMessage() {}
 
 func (x *PollVote) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_polls_polls_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_polls_polls_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1282,7 @@ func (x *PollVote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollVote.ProtoReflect.Descriptor instead.
 func (*PollVote) Descriptor() ([]byte, []int) {
-	return file_actors_feature_polls_polls_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_polls_polls_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PollVote) GetOptions() []uint32 {
@@ -1292,11 +1292,11 @@ func (x *PollVote) GetOptions() []uint32 {
 	return nil
 }
 
-var File_actors_feature_polls_polls_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_polls_polls_proto protoreflect.FileDescriptor
 
-const file_actors_feature_polls_polls_proto_rawDesc = "" +
+const file_actors_feature_messaging_polls_polls_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/polls/polls.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe6\x03\n" +
+	"*actors/feature/messaging/polls/polls.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe6\x03\n" +
 	"\x11CreatePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1396,19 +1396,19 @@ const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\x06Voters\x12\x1a.kith.v1.PollVotersRequest\x1a\x1b.kith.v1.PollVotersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_polls_polls_proto_rawDescOnce sync.Once
-	file_actors_feature_polls_polls_proto_rawDescData []byte
+	file_actors_feature_messaging_polls_polls_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_polls_polls_proto_rawDescData []byte
 )
 
-func file_actors_feature_polls_polls_proto_rawDescGZIP() []byte {
-	file_actors_feature_polls_polls_proto_rawDescOnce.Do(func() {
-		file_actors_feature_polls_polls_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_polls_polls_proto_rawDesc), len(file_actors_feature_polls_polls_proto_rawDesc)))
+func file_actors_feature_messaging_polls_polls_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_polls_polls_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_polls_polls_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_polls_polls_proto_rawDesc), len(file_actors_feature_messaging_polls_polls_proto_rawDesc)))
 	})
-	return file_actors_feature_polls_polls_proto_rawDescData
+	return file_actors_feature_messaging_polls_polls_proto_rawDescData
 }
 
-var file_actors_feature_polls_polls_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
-var file_actors_feature_polls_polls_proto_goTypes = []any{
+var file_actors_feature_messaging_polls_polls_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_actors_feature_messaging_polls_polls_proto_goTypes = []any{
 	(*CreatePollRequest)(nil),   // 0: kith.v1.CreatePollRequest
 	(*PollQuiz)(nil),            // 1: kith.v1.PollQuiz
 	(*CreatePollResponse)(nil),  // 2: kith.v1.CreatePollResponse
@@ -1434,7 +1434,7 @@ var file_actors_feature_polls_polls_proto_goTypes = []any{
 	(*Reply)(nil),               // 22: kith.v1.Reply
 	(*ReplyMarkup)(nil),         // 23: kith.v1.ReplyMarkup
 }
-var file_actors_feature_polls_polls_proto_depIdxs = []int32{
+var file_actors_feature_messaging_polls_polls_proto_depIdxs = []int32{
 	1,  // 0: kith.v1.CreatePollRequest.quiz:type_name -> kith.v1.PollQuiz
 	21, // 1: kith.v1.CreatePollRequest.readers:type_name -> kith.v1.Readers
 	22, // 2: kith.v1.CreatePollRequest.reply:type_name -> kith.v1.Reply
@@ -1464,29 +1464,29 @@ var file_actors_feature_polls_polls_proto_depIdxs = []int32{
 	0,  // [0:10] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_polls_polls_proto_init() }
-func file_actors_feature_polls_polls_proto_init() {
-	if File_actors_feature_polls_polls_proto != nil {
+func init() { file_actors_feature_messaging_polls_polls_proto_init() }
+func file_actors_feature_messaging_polls_polls_proto_init() {
+	if File_actors_feature_messaging_polls_polls_proto != nil {
 		return
 	}
 	file_actors_conversation_markup_proto_init()
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_polls_polls_proto_rawDesc), len(file_actors_feature_polls_polls_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_polls_polls_proto_rawDesc), len(file_actors_feature_messaging_polls_polls_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_polls_polls_proto_goTypes,
-		DependencyIndexes: file_actors_feature_polls_polls_proto_depIdxs,
-		MessageInfos:      file_actors_feature_polls_polls_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_polls_polls_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_polls_polls_proto_depIdxs,
+		MessageInfos:      file_actors_feature_messaging_polls_polls_proto_msgTypes,
 	}.Build()
-	File_actors_feature_polls_polls_proto = out.File
-	file_actors_feature_polls_polls_proto_goTypes = nil
-	file_actors_feature_polls_polls_proto_depIdxs = nil
+	File_actors_feature_messaging_polls_polls_proto = out.File
+	file_actors_feature_messaging_polls_polls_proto_goTypes = nil
+	file_actors_feature_messaging_polls_polls_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/posts/post_items.proto
+// source: actors/feature/community/posts/post_items.proto
 
 package pb
 
@@ -52,7 +52,7 @@ type PostItem struct {
 
 func (x *PostItem) Reset() {
 	*x = PostItem{}
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[0]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -64,7 +64,7 @@ func (x *PostItem) String() string {
 func (*PostItem) ProtoMessage() {}
 
 func (x *PostItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[0]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -77,7 +77,7 @@ func (x *PostItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostItem.ProtoReflect.Descriptor instead.
 func (*PostItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_post_items_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_posts_post_items_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *PostItem) GetConversationId() uint64 {
@@ -225,7 +225,7 @@ type ListPostsResponse struct {
 
 func (x *ListPostsResponse) Reset() {
 	*x = ListPostsResponse{}
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[1]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -237,7 +237,7 @@ func (x *ListPostsResponse) String() string {
 func (*ListPostsResponse) ProtoMessage() {}
 
 func (x *ListPostsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[1]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -250,7 +250,7 @@ func (x *ListPostsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPostsResponse.ProtoReflect.Descriptor instead.
 func (*ListPostsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_post_items_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_posts_post_items_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListPostsResponse) GetPosts() []*PostItem {
@@ -278,7 +278,7 @@ type PostAccessRequest struct {
 
 func (x *PostAccessRequest) Reset() {
 	*x = PostAccessRequest{}
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[2]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -290,7 +290,7 @@ func (x *PostAccessRequest) String() string {
 func (*PostAccessRequest) ProtoMessage() {}
 
 func (x *PostAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[2]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -303,7 +303,7 @@ func (x *PostAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostAccessRequest.ProtoReflect.Descriptor instead.
 func (*PostAccessRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_post_items_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_posts_post_items_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PostAccessRequest) GetConversationId() uint64 {
@@ -347,7 +347,7 @@ type PostAccessResponse struct {
 
 func (x *PostAccessResponse) Reset() {
 	*x = PostAccessResponse{}
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[3]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -359,7 +359,7 @@ func (x *PostAccessResponse) String() string {
 func (*PostAccessResponse) ProtoMessage() {}
 
 func (x *PostAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[3]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -372,7 +372,7 @@ func (x *PostAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostAccessResponse.ProtoReflect.Descriptor instead.
 func (*PostAccessResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_post_items_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_posts_post_items_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PostAccessResponse) GetReads() bool {
@@ -470,7 +470,7 @@ type MayReadPostRequest struct {
 
 func (x *MayReadPostRequest) Reset() {
 	*x = MayReadPostRequest{}
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[4]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -482,7 +482,7 @@ func (x *MayReadPostRequest) String() string {
 func (*MayReadPostRequest) ProtoMessage() {}
 
 func (x *MayReadPostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[4]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -495,7 +495,7 @@ func (x *MayReadPostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayReadPostRequest.ProtoReflect.Descriptor instead.
 func (*MayReadPostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_post_items_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_posts_post_items_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *MayReadPostRequest) GetAuthor() string {
@@ -530,7 +530,7 @@ type MayReadPostResponse struct {
 
 func (x *MayReadPostResponse) Reset() {
 	*x = MayReadPostResponse{}
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[5]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -542,7 +542,7 @@ func (x *MayReadPostResponse) String() string {
 func (*MayReadPostResponse) ProtoMessage() {}
 
 func (x *MayReadPostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_post_items_proto_msgTypes[5]
+	mi := &file_actors_feature_community_posts_post_items_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -555,7 +555,7 @@ func (x *MayReadPostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayReadPostResponse.ProtoReflect.Descriptor instead.
 func (*MayReadPostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_post_items_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_posts_post_items_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MayReadPostResponse) GetYes() bool {
@@ -579,11 +579,11 @@ func (x *MayReadPostResponse) GetAdultsOnly() bool {
 	return false
 }
 
-var File_actors_feature_posts_post_items_proto protoreflect.FileDescriptor
+var File_actors_feature_community_posts_post_items_proto protoreflect.FileDescriptor
 
-const file_actors_feature_posts_post_items_proto_rawDesc = "" +
+const file_actors_feature_community_posts_post_items_proto_rawDesc = "" +
 	"\n" +
-	"%actors/feature/posts/post_items.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a+actors/feature/comments/comment_items.proto\x1a&actors/feature/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xdc\x04\n" +
+	"/actors/feature/community/posts/post_items.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a5actors/feature/community/comments/comment_items.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xdc\x04\n" +
 	"\bPostItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -639,19 +639,19 @@ const file_actors_feature_posts_post_items_proto_rawDesc = "" +
 	"adultsOnlyB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_posts_post_items_proto_rawDescOnce sync.Once
-	file_actors_feature_posts_post_items_proto_rawDescData []byte
+	file_actors_feature_community_posts_post_items_proto_rawDescOnce sync.Once
+	file_actors_feature_community_posts_post_items_proto_rawDescData []byte
 )
 
-func file_actors_feature_posts_post_items_proto_rawDescGZIP() []byte {
-	file_actors_feature_posts_post_items_proto_rawDescOnce.Do(func() {
-		file_actors_feature_posts_post_items_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_posts_post_items_proto_rawDesc), len(file_actors_feature_posts_post_items_proto_rawDesc)))
+func file_actors_feature_community_posts_post_items_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_posts_post_items_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_posts_post_items_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_posts_post_items_proto_rawDesc), len(file_actors_feature_community_posts_post_items_proto_rawDesc)))
 	})
-	return file_actors_feature_posts_post_items_proto_rawDescData
+	return file_actors_feature_community_posts_post_items_proto_rawDescData
 }
 
-var file_actors_feature_posts_post_items_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
-var file_actors_feature_posts_post_items_proto_goTypes = []any{
+var file_actors_feature_community_posts_post_items_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_actors_feature_community_posts_post_items_proto_goTypes = []any{
 	(*PostItem)(nil),            // 0: kith.v1.PostItem
 	(*ListPostsResponse)(nil),   // 1: kith.v1.ListPostsResponse
 	(*PostAccessRequest)(nil),   // 2: kith.v1.PostAccessRequest
@@ -668,7 +668,7 @@ var file_actors_feature_posts_post_items_proto_goTypes = []any{
 	(*ErrorInfo)(nil),           // 13: kith.v1.ErrorInfo
 	(Readers_Kind)(0),           // 14: kith.v1.Readers.Kind
 }
-var file_actors_feature_posts_post_items_proto_depIdxs = []int32{
+var file_actors_feature_community_posts_post_items_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.PostItem.role:type_name -> kith.v1.Role
 	7,  // 1: kith.v1.PostItem.content:type_name -> kith.v1.Content
 	8,  // 2: kith.v1.PostItem.readers:type_name -> kith.v1.Readers
@@ -686,31 +686,31 @@ var file_actors_feature_posts_post_items_proto_depIdxs = []int32{
 	0,  // [0:10] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_posts_post_items_proto_init() }
-func file_actors_feature_posts_post_items_proto_init() {
-	if File_actors_feature_posts_post_items_proto != nil {
+func init() { file_actors_feature_community_posts_post_items_proto_init() }
+func file_actors_feature_community_posts_post_items_proto_init() {
+	if File_actors_feature_community_posts_post_items_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_comments_comment_items_proto_init()
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_community_comments_comment_items_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_posts_post_items_proto_rawDesc), len(file_actors_feature_posts_post_items_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_posts_post_items_proto_rawDesc), len(file_actors_feature_community_posts_post_items_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_actors_feature_posts_post_items_proto_goTypes,
-		DependencyIndexes: file_actors_feature_posts_post_items_proto_depIdxs,
-		MessageInfos:      file_actors_feature_posts_post_items_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_posts_post_items_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_posts_post_items_proto_depIdxs,
+		MessageInfos:      file_actors_feature_community_posts_post_items_proto_msgTypes,
 	}.Build()
-	File_actors_feature_posts_post_items_proto = out.File
-	file_actors_feature_posts_post_items_proto_goTypes = nil
-	file_actors_feature_posts_post_items_proto_depIdxs = nil
+	File_actors_feature_community_posts_post_items_proto = out.File
+	file_actors_feature_community_posts_post_items_proto_goTypes = nil
+	file_actors_feature_community_posts_post_items_proto_depIdxs = nil
 }

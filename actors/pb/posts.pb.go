@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/posts/posts.proto
+// source: actors/feature/community/posts/posts.proto
 
 package pb
 
@@ -33,7 +33,7 @@ type ListPostsRequest struct {
 
 func (x *ListPostsRequest) Reset() {
 	*x = ListPostsRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[0]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +45,7 @@ func (x *ListPostsRequest) String() string {
 func (*ListPostsRequest) ProtoMessage() {}
 
 func (x *ListPostsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[0]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +58,7 @@ func (x *ListPostsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPostsRequest.ProtoReflect.Descriptor instead.
 func (*ListPostsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ListPostsRequest) GetConversationId() uint64 {
@@ -101,7 +101,7 @@ type PostsOfPersonRequest struct {
 
 func (x *PostsOfPersonRequest) Reset() {
 	*x = PostsOfPersonRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[1]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -113,7 +113,7 @@ func (x *PostsOfPersonRequest) String() string {
 func (*PostsOfPersonRequest) ProtoMessage() {}
 
 func (x *PostsOfPersonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[1]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -126,7 +126,7 @@ func (x *PostsOfPersonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostsOfPersonRequest.ProtoReflect.Descriptor instead.
 func (*PostsOfPersonRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *PostsOfPersonRequest) GetUserId() string {
@@ -167,7 +167,7 @@ type GetPostRequest struct {
 
 func (x *GetPostRequest) Reset() {
 	*x = GetPostRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[2]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -179,7 +179,7 @@ func (x *GetPostRequest) String() string {
 func (*GetPostRequest) ProtoMessage() {}
 
 func (x *GetPostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[2]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -192,7 +192,7 @@ func (x *GetPostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPostRequest.ProtoReflect.Descriptor instead.
 func (*GetPostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetPostRequest) GetConversationId() uint64 {
@@ -218,7 +218,7 @@ type GetPostResponse struct {
 
 func (x *GetPostResponse) Reset() {
 	*x = GetPostResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[3]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -230,7 +230,7 @@ func (x *GetPostResponse) String() string {
 func (*GetPostResponse) ProtoMessage() {}
 
 func (x *GetPostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[3]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -243,7 +243,7 @@ func (x *GetPostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPostResponse.ProtoReflect.Descriptor instead.
 func (*GetPostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetPostResponse) GetPost() *PostItem {
@@ -262,7 +262,7 @@ type PostAudienceRequest struct {
 
 func (x *PostAudienceRequest) Reset() {
 	*x = PostAudienceRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[4]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -274,7 +274,7 @@ func (x *PostAudienceRequest) String() string {
 func (*PostAudienceRequest) ProtoMessage() {}
 
 func (x *PostAudienceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[4]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -287,7 +287,7 @@ func (x *PostAudienceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostAudienceRequest.ProtoReflect.Descriptor instead.
 func (*PostAudienceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PostAudienceRequest) GetConversationId() uint64 {
@@ -307,7 +307,7 @@ type PostAudienceResponse struct {
 
 func (x *PostAudienceResponse) Reset() {
 	*x = PostAudienceResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[5]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -319,7 +319,7 @@ func (x *PostAudienceResponse) String() string {
 func (*PostAudienceResponse) ProtoMessage() {}
 
 func (x *PostAudienceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[5]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -332,7 +332,7 @@ func (x *PostAudienceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostAudienceResponse.ProtoReflect.Descriptor instead.
 func (*PostAudienceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PostAudienceResponse) GetAudiences() []*AudienceItem {
@@ -357,7 +357,7 @@ type AudienceItem struct {
 
 func (x *AudienceItem) Reset() {
 	*x = AudienceItem{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[6]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -369,7 +369,7 @@ func (x *AudienceItem) String() string {
 func (*AudienceItem) ProtoMessage() {}
 
 func (x *AudienceItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[6]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -382,7 +382,7 @@ func (x *AudienceItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudienceItem.ProtoReflect.Descriptor instead.
 func (*AudienceItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AudienceItem) GetKind() Readers_Kind {
@@ -420,7 +420,7 @@ type ChangePostRequest struct {
 
 func (x *ChangePostRequest) Reset() {
 	*x = ChangePostRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[7]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -432,7 +432,7 @@ func (x *ChangePostRequest) String() string {
 func (*ChangePostRequest) ProtoMessage() {}
 
 func (x *ChangePostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[7]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -445,7 +445,7 @@ func (x *ChangePostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePostRequest.ProtoReflect.Descriptor instead.
 func (*ChangePostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ChangePostRequest) GetConversationId() uint64 {
@@ -491,7 +491,7 @@ type ChangePostResponse struct {
 
 func (x *ChangePostResponse) Reset() {
 	*x = ChangePostResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[8]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +503,7 @@ func (x *ChangePostResponse) String() string {
 func (*ChangePostResponse) ProtoMessage() {}
 
 func (x *ChangePostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[8]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +516,7 @@ func (x *ChangePostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePostResponse.ProtoReflect.Descriptor instead.
 func (*ChangePostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{8}
 }
 
 type ViewPostsRequest struct {
@@ -529,7 +529,7 @@ type ViewPostsRequest struct {
 
 func (x *ViewPostsRequest) Reset() {
 	*x = ViewPostsRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[9]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -541,7 +541,7 @@ func (x *ViewPostsRequest) String() string {
 func (*ViewPostsRequest) ProtoMessage() {}
 
 func (x *ViewPostsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[9]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -554,7 +554,7 @@ func (x *ViewPostsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPostsRequest.ProtoReflect.Descriptor instead.
 func (*ViewPostsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ViewPostsRequest) GetConversationId() uint64 {
@@ -579,7 +579,7 @@ type ViewPostsResponse struct {
 
 func (x *ViewPostsResponse) Reset() {
 	*x = ViewPostsResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[10]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +591,7 @@ func (x *ViewPostsResponse) String() string {
 func (*ViewPostsResponse) ProtoMessage() {}
 
 func (x *ViewPostsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[10]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +604,7 @@ func (x *ViewPostsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPostsResponse.ProtoReflect.Descriptor instead.
 func (*ViewPostsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{10}
 }
 
 type PostViewerRequest struct {
@@ -615,7 +615,7 @@ type PostViewerRequest struct {
 
 func (x *PostViewerRequest) Reset() {
 	*x = PostViewerRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[11]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +627,7 @@ func (x *PostViewerRequest) String() string {
 func (*PostViewerRequest) ProtoMessage() {}
 
 func (x *PostViewerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[11]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +640,7 @@ func (x *PostViewerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostViewerRequest.ProtoReflect.Descriptor instead.
 func (*PostViewerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{11}
 }
 
 type PostViewerResponse struct {
@@ -652,7 +652,7 @@ type PostViewerResponse struct {
 
 func (x *PostViewerResponse) Reset() {
 	*x = PostViewerResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[12]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -664,7 +664,7 @@ func (x *PostViewerResponse) String() string {
 func (*PostViewerResponse) ProtoMessage() {}
 
 func (x *PostViewerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[12]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +677,7 @@ func (x *PostViewerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostViewerResponse.ProtoReflect.Descriptor instead.
 func (*PostViewerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PostViewerResponse) GetMark() []byte {
@@ -695,7 +695,7 @@ type AuthorAudienceRequest struct {
 
 func (x *AuthorAudienceRequest) Reset() {
 	*x = AuthorAudienceRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[13]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +707,7 @@ func (x *AuthorAudienceRequest) String() string {
 func (*AuthorAudienceRequest) ProtoMessage() {}
 
 func (x *AuthorAudienceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[13]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +720,7 @@ func (x *AuthorAudienceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorAudienceRequest.ProtoReflect.Descriptor instead.
 func (*AuthorAudienceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{13}
 }
 
 type AuthorAudienceResponse struct {
@@ -733,7 +733,7 @@ type AuthorAudienceResponse struct {
 
 func (x *AuthorAudienceResponse) Reset() {
 	*x = AuthorAudienceResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[14]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -745,7 +745,7 @@ func (x *AuthorAudienceResponse) String() string {
 func (*AuthorAudienceResponse) ProtoMessage() {}
 
 func (x *AuthorAudienceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[14]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -758,7 +758,7 @@ func (x *AuthorAudienceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorAudienceResponse.ProtoReflect.Descriptor instead.
 func (*AuthorAudienceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AuthorAudienceResponse) GetFriends() uint32 {
@@ -785,7 +785,7 @@ type FollowingRequest struct {
 
 func (x *FollowingRequest) Reset() {
 	*x = FollowingRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[15]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -797,7 +797,7 @@ func (x *FollowingRequest) String() string {
 func (*FollowingRequest) ProtoMessage() {}
 
 func (x *FollowingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[15]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -810,7 +810,7 @@ func (x *FollowingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowingRequest.ProtoReflect.Descriptor instead.
 func (*FollowingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FollowingRequest) GetOwner() string {
@@ -837,7 +837,7 @@ type FollowingResponse struct {
 
 func (x *FollowingResponse) Reset() {
 	*x = FollowingResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[16]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +849,7 @@ func (x *FollowingResponse) String() string {
 func (*FollowingResponse) ProtoMessage() {}
 
 func (x *FollowingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[16]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +862,7 @@ func (x *FollowingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowingResponse.ProtoReflect.Descriptor instead.
 func (*FollowingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FollowingResponse) GetYes() bool {
@@ -889,7 +889,7 @@ type UntagPageRequest struct {
 
 func (x *UntagPageRequest) Reset() {
 	*x = UntagPageRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[17]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -901,7 +901,7 @@ func (x *UntagPageRequest) String() string {
 func (*UntagPageRequest) ProtoMessage() {}
 
 func (x *UntagPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[17]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -914,7 +914,7 @@ func (x *UntagPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UntagPageRequest.ProtoReflect.Descriptor instead.
 func (*UntagPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UntagPageRequest) GetFrom() uint64 {
@@ -939,7 +939,7 @@ type UntagPageResponse struct {
 
 func (x *UntagPageResponse) Reset() {
 	*x = UntagPageResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[18]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -951,7 +951,7 @@ func (x *UntagPageResponse) String() string {
 func (*UntagPageResponse) ProtoMessage() {}
 
 func (x *UntagPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[18]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -964,7 +964,7 @@ func (x *UntagPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UntagPageResponse.ProtoReflect.Descriptor instead.
 func (*UntagPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{18}
 }
 
 // PostChanged is sent when a post's audience changes or its comments are turned on or off. Clients should
@@ -978,7 +978,7 @@ type PostChanged struct {
 
 func (x *PostChanged) Reset() {
 	*x = PostChanged{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[19]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -990,7 +990,7 @@ func (x *PostChanged) String() string {
 func (*PostChanged) ProtoMessage() {}
 
 func (x *PostChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[19]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1003,7 +1003,7 @@ func (x *PostChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostChanged.ProtoReflect.Descriptor instead.
 func (*PostChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PostChanged) GetSeq() uint64 {
@@ -1030,7 +1030,7 @@ type PostSettings struct {
 
 func (x *PostSettings) Reset() {
 	*x = PostSettings{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[20]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1042,7 @@ func (x *PostSettings) String() string {
 func (*PostSettings) ProtoMessage() {}
 
 func (x *PostSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[20]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1055,7 @@ func (x *PostSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostSettings.ProtoReflect.Descriptor instead.
 func (*PostSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PostSettings) GetKind() Readers_Kind {
@@ -1117,7 +1117,7 @@ type PostTags struct {
 
 func (x *PostTags) Reset() {
 	*x = PostTags{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[21]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1129,7 +1129,7 @@ func (x *PostTags) String() string {
 func (*PostTags) ProtoMessage() {}
 
 func (x *PostTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[21]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1142,7 +1142,7 @@ func (x *PostTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostTags.ProtoReflect.Descriptor instead.
 func (*PostTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PostTags) GetTags() []uint64 {
@@ -1161,7 +1161,7 @@ type TaggedPost struct {
 
 func (x *TaggedPost) Reset() {
 	*x = TaggedPost{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[22]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1173,7 +1173,7 @@ func (x *TaggedPost) String() string {
 func (*TaggedPost) ProtoMessage() {}
 
 func (x *TaggedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[22]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1186,7 +1186,7 @@ func (x *TaggedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaggedPost.ProtoReflect.Descriptor instead.
 func (*TaggedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{22}
 }
 
 // PostViewers counts a post's unique viewers without storing their IDs.
@@ -1199,7 +1199,7 @@ type PostViewers struct {
 
 func (x *PostViewers) Reset() {
 	*x = PostViewers{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[23]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1211,7 +1211,7 @@ func (x *PostViewers) String() string {
 func (*PostViewers) ProtoMessage() {}
 
 func (x *PostViewers) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[23]
+	mi := &file_actors_feature_community_posts_posts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1224,7 @@ func (x *PostViewers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostViewers.ProtoReflect.Descriptor instead.
 func (*PostViewers) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_posts_posts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PostViewers) GetLeast() []uint32 {
@@ -1234,11 +1234,11 @@ func (x *PostViewers) GetLeast() []uint32 {
 	return nil
 }
 
-var File_actors_feature_posts_posts_proto protoreflect.FileDescriptor
+var File_actors_feature_community_posts_posts_proto protoreflect.FileDescriptor
 
-const file_actors_feature_posts_posts_proto_rawDesc = "" +
+const file_actors_feature_community_posts_posts_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/posts/posts.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a%actors/feature/posts/post_items.proto\x1a\x17actors/pb/options.proto\"\x83\x01\n" +
+	"*actors/feature/community/posts/posts.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a/actors/feature/community/posts/post_items.proto\x1a\x17actors/pb/options.proto\"\x83\x01\n" +
 	"\x10ListPostsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
@@ -1324,19 +1324,19 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\tUntagPage\x12\x19.kith.v1.UntagPageRequest\x1a\x1a.kith.v1.UntagPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_posts_posts_proto_rawDescOnce sync.Once
-	file_actors_feature_posts_posts_proto_rawDescData []byte
+	file_actors_feature_community_posts_posts_proto_rawDescOnce sync.Once
+	file_actors_feature_community_posts_posts_proto_rawDescData []byte
 )
 
-func file_actors_feature_posts_posts_proto_rawDescGZIP() []byte {
-	file_actors_feature_posts_posts_proto_rawDescOnce.Do(func() {
-		file_actors_feature_posts_posts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_posts_posts_proto_rawDesc), len(file_actors_feature_posts_posts_proto_rawDesc)))
+func file_actors_feature_community_posts_posts_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_posts_posts_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_posts_posts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_posts_posts_proto_rawDesc), len(file_actors_feature_community_posts_posts_proto_rawDesc)))
 	})
-	return file_actors_feature_posts_posts_proto_rawDescData
+	return file_actors_feature_community_posts_posts_proto_rawDescData
 }
 
-var file_actors_feature_posts_posts_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
-var file_actors_feature_posts_posts_proto_goTypes = []any{
+var file_actors_feature_community_posts_posts_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_actors_feature_community_posts_posts_proto_goTypes = []any{
 	(*ListPostsRequest)(nil),       // 0: kith.v1.ListPostsRequest
 	(*PostsOfPersonRequest)(nil),   // 1: kith.v1.PostsOfPersonRequest
 	(*GetPostRequest)(nil),         // 2: kith.v1.GetPostRequest
@@ -1370,7 +1370,7 @@ var file_actors_feature_posts_posts_proto_goTypes = []any{
 	(*PostAccessResponse)(nil),     // 30: kith.v1.PostAccessResponse
 	(*MayReadPostResponse)(nil),    // 31: kith.v1.MayReadPostResponse
 }
-var file_actors_feature_posts_posts_proto_depIdxs = []int32{
+var file_actors_feature_community_posts_posts_proto_depIdxs = []int32{
 	24, // 0: kith.v1.GetPostResponse.post:type_name -> kith.v1.PostItem
 	6,  // 1: kith.v1.PostAudienceResponse.audiences:type_name -> kith.v1.AudienceItem
 	25, // 2: kith.v1.AudienceItem.kind:type_name -> kith.v1.Readers.Kind
@@ -1407,30 +1407,30 @@ var file_actors_feature_posts_posts_proto_depIdxs = []int32{
 	0,  // [0:5] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_posts_posts_proto_init() }
-func file_actors_feature_posts_posts_proto_init() {
-	if File_actors_feature_posts_posts_proto != nil {
+func init() { file_actors_feature_community_posts_posts_proto_init() }
+func file_actors_feature_community_posts_posts_proto_init() {
+	if File_actors_feature_community_posts_posts_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
-	file_actors_feature_posts_post_items_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
+	file_actors_feature_community_posts_post_items_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_posts_posts_proto_msgTypes[7].OneofWrappers = []any{}
+	file_actors_feature_community_posts_posts_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_posts_posts_proto_rawDesc), len(file_actors_feature_posts_posts_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_posts_posts_proto_rawDesc), len(file_actors_feature_community_posts_posts_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_posts_posts_proto_goTypes,
-		DependencyIndexes: file_actors_feature_posts_posts_proto_depIdxs,
-		MessageInfos:      file_actors_feature_posts_posts_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_posts_posts_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_posts_posts_proto_depIdxs,
+		MessageInfos:      file_actors_feature_community_posts_posts_proto_msgTypes,
 	}.Build()
-	File_actors_feature_posts_posts_proto = out.File
-	file_actors_feature_posts_posts_proto_goTypes = nil
-	file_actors_feature_posts_posts_proto_depIdxs = nil
+	File_actors_feature_community_posts_posts_proto = out.File
+	file_actors_feature_community_posts_posts_proto_goTypes = nil
+	file_actors_feature_community_posts_posts_proto_depIdxs = nil
 }

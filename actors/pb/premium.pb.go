@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/premium/premium.proto
+// source: actors/feature/billing/premium/premium.proto
 
 package pb
 
@@ -60,11 +60,11 @@ func (x PremiumBilling_State) String() string {
 }
 
 func (PremiumBilling_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_premium_premium_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_billing_premium_premium_proto_enumTypes[0].Descriptor()
 }
 
 func (PremiumBilling_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_premium_premium_proto_enumTypes[0]
+	return &file_actors_feature_billing_premium_premium_proto_enumTypes[0]
 }
 
 func (x PremiumBilling_State) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x PremiumBilling_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PremiumBilling_State.Descriptor instead.
 func (PremiumBilling_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{26, 0}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{26, 0}
 }
 
 type GetPremiumRequest struct {
@@ -84,7 +84,7 @@ type GetPremiumRequest struct {
 
 func (x *GetPremiumRequest) Reset() {
 	*x = GetPremiumRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[0]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -96,7 +96,7 @@ func (x *GetPremiumRequest) String() string {
 func (*GetPremiumRequest) ProtoMessage() {}
 
 func (x *GetPremiumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[0]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -109,7 +109,7 @@ func (x *GetPremiumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPremiumRequest.ProtoReflect.Descriptor instead.
 func (*GetPremiumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{0}
 }
 
 type GetPremiumResponse struct {
@@ -129,7 +129,7 @@ type GetPremiumResponse struct {
 
 func (x *GetPremiumResponse) Reset() {
 	*x = GetPremiumResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[1]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -141,7 +141,7 @@ func (x *GetPremiumResponse) String() string {
 func (*GetPremiumResponse) ProtoMessage() {}
 
 func (x *GetPremiumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[1]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -154,7 +154,7 @@ func (x *GetPremiumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPremiumResponse.ProtoReflect.Descriptor instead.
 func (*GetPremiumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *GetPremiumResponse) GetEnabled() bool {
@@ -232,7 +232,7 @@ type PremiumLimit struct {
 
 func (x *PremiumLimit) Reset() {
 	*x = PremiumLimit{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[2]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -244,7 +244,7 @@ func (x *PremiumLimit) String() string {
 func (*PremiumLimit) ProtoMessage() {}
 
 func (x *PremiumLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[2]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -257,7 +257,7 @@ func (x *PremiumLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PremiumLimit.ProtoReflect.Descriptor instead.
 func (*PremiumLimit) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PremiumLimit) GetName() string {
@@ -289,7 +289,7 @@ type SubscribePremiumRequest struct {
 
 func (x *SubscribePremiumRequest) Reset() {
 	*x = SubscribePremiumRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[3]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -301,7 +301,7 @@ func (x *SubscribePremiumRequest) String() string {
 func (*SubscribePremiumRequest) ProtoMessage() {}
 
 func (x *SubscribePremiumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[3]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -314,7 +314,7 @@ func (x *SubscribePremiumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribePremiumRequest.ProtoReflect.Descriptor instead.
 func (*SubscribePremiumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{3}
 }
 
 type SubscribePremiumResponse struct {
@@ -326,7 +326,7 @@ type SubscribePremiumResponse struct {
 
 func (x *SubscribePremiumResponse) Reset() {
 	*x = SubscribePremiumResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[4]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -338,7 +338,7 @@ func (x *SubscribePremiumResponse) String() string {
 func (*SubscribePremiumResponse) ProtoMessage() {}
 
 func (x *SubscribePremiumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[4]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -351,7 +351,7 @@ func (x *SubscribePremiumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribePremiumResponse.ProtoReflect.Descriptor instead.
 func (*SubscribePremiumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SubscribePremiumResponse) GetUrl() string {
@@ -370,7 +370,7 @@ type SetPremiumRenewalRequest struct {
 
 func (x *SetPremiumRenewalRequest) Reset() {
 	*x = SetPremiumRenewalRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[5]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +382,7 @@ func (x *SetPremiumRenewalRequest) String() string {
 func (*SetPremiumRenewalRequest) ProtoMessage() {}
 
 func (x *SetPremiumRenewalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[5]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +395,7 @@ func (x *SetPremiumRenewalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPremiumRenewalRequest.ProtoReflect.Descriptor instead.
 func (*SetPremiumRenewalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SetPremiumRenewalRequest) GetRenews() bool {
@@ -413,7 +413,7 @@ type SetPremiumRenewalResponse struct {
 
 func (x *SetPremiumRenewalResponse) Reset() {
 	*x = SetPremiumRenewalResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[6]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -425,7 +425,7 @@ func (x *SetPremiumRenewalResponse) String() string {
 func (*SetPremiumRenewalResponse) ProtoMessage() {}
 
 func (x *SetPremiumRenewalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[6]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +438,7 @@ func (x *SetPremiumRenewalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPremiumRenewalResponse.ProtoReflect.Descriptor instead.
 func (*SetPremiumRenewalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{6}
 }
 
 type RefreshPremiumRequest struct {
@@ -449,7 +449,7 @@ type RefreshPremiumRequest struct {
 
 func (x *RefreshPremiumRequest) Reset() {
 	*x = RefreshPremiumRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[7]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -461,7 +461,7 @@ func (x *RefreshPremiumRequest) String() string {
 func (*RefreshPremiumRequest) ProtoMessage() {}
 
 func (x *RefreshPremiumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[7]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -474,7 +474,7 @@ func (x *RefreshPremiumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshPremiumRequest.ProtoReflect.Descriptor instead.
 func (*RefreshPremiumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{7}
 }
 
 type RefreshPremiumResponse struct {
@@ -485,7 +485,7 @@ type RefreshPremiumResponse struct {
 
 func (x *RefreshPremiumResponse) Reset() {
 	*x = RefreshPremiumResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[8]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -497,7 +497,7 @@ func (x *RefreshPremiumResponse) String() string {
 func (*RefreshPremiumResponse) ProtoMessage() {}
 
 func (x *RefreshPremiumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[8]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -510,7 +510,7 @@ func (x *RefreshPremiumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshPremiumResponse.ProtoReflect.Descriptor instead.
 func (*RefreshPremiumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{8}
 }
 
 type GrantPremiumRequest struct {
@@ -524,7 +524,7 @@ type GrantPremiumRequest struct {
 
 func (x *GrantPremiumRequest) Reset() {
 	*x = GrantPremiumRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[9]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -536,7 +536,7 @@ func (x *GrantPremiumRequest) String() string {
 func (*GrantPremiumRequest) ProtoMessage() {}
 
 func (x *GrantPremiumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[9]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -549,7 +549,7 @@ func (x *GrantPremiumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPremiumRequest.ProtoReflect.Descriptor instead.
 func (*GrantPremiumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GrantPremiumRequest) GetRequestId() string {
@@ -581,7 +581,7 @@ type GrantPremiumResponse struct {
 
 func (x *GrantPremiumResponse) Reset() {
 	*x = GrantPremiumResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[10]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -593,7 +593,7 @@ func (x *GrantPremiumResponse) String() string {
 func (*GrantPremiumResponse) ProtoMessage() {}
 
 func (x *GrantPremiumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[10]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -606,7 +606,7 @@ func (x *GrantPremiumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPremiumResponse.ProtoReflect.Descriptor instead.
 func (*GrantPremiumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{10}
 }
 
 type LoadPremiumBillingRequest struct {
@@ -618,7 +618,7 @@ type LoadPremiumBillingRequest struct {
 
 func (x *LoadPremiumBillingRequest) Reset() {
 	*x = LoadPremiumBillingRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[11]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -630,7 +630,7 @@ func (x *LoadPremiumBillingRequest) String() string {
 func (*LoadPremiumBillingRequest) ProtoMessage() {}
 
 func (x *LoadPremiumBillingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[11]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -643,7 +643,7 @@ func (x *LoadPremiumBillingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadPremiumBillingRequest.ProtoReflect.Descriptor instead.
 func (*LoadPremiumBillingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LoadPremiumBillingRequest) GetUser() uint64 {
@@ -663,7 +663,7 @@ type LoadPremiumBillingResponse struct {
 
 func (x *LoadPremiumBillingResponse) Reset() {
 	*x = LoadPremiumBillingResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[12]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +675,7 @@ func (x *LoadPremiumBillingResponse) String() string {
 func (*LoadPremiumBillingResponse) ProtoMessage() {}
 
 func (x *LoadPremiumBillingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[12]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +688,7 @@ func (x *LoadPremiumBillingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadPremiumBillingResponse.ProtoReflect.Descriptor instead.
 func (*LoadPremiumBillingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LoadPremiumBillingResponse) GetBilling() *PremiumBilling {
@@ -716,7 +716,7 @@ type StorePremiumBillingRequest struct {
 
 func (x *StorePremiumBillingRequest) Reset() {
 	*x = StorePremiumBillingRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[13]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +728,7 @@ func (x *StorePremiumBillingRequest) String() string {
 func (*StorePremiumBillingRequest) ProtoMessage() {}
 
 func (x *StorePremiumBillingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[13]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +741,7 @@ func (x *StorePremiumBillingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorePremiumBillingRequest.ProtoReflect.Descriptor instead.
 func (*StorePremiumBillingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StorePremiumBillingRequest) GetUser() uint64 {
@@ -774,7 +774,7 @@ type StorePremiumBillingResponse struct {
 
 func (x *StorePremiumBillingResponse) Reset() {
 	*x = StorePremiumBillingResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[14]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -786,7 +786,7 @@ func (x *StorePremiumBillingResponse) String() string {
 func (*StorePremiumBillingResponse) ProtoMessage() {}
 
 func (x *StorePremiumBillingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[14]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -799,7 +799,7 @@ func (x *StorePremiumBillingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorePremiumBillingResponse.ProtoReflect.Descriptor instead.
 func (*StorePremiumBillingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StorePremiumBillingResponse) GetStored() bool {
@@ -817,7 +817,7 @@ type PollPremiumRequest struct {
 
 func (x *PollPremiumRequest) Reset() {
 	*x = PollPremiumRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[15]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -829,7 +829,7 @@ func (x *PollPremiumRequest) String() string {
 func (*PollPremiumRequest) ProtoMessage() {}
 
 func (x *PollPremiumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[15]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -842,7 +842,7 @@ func (x *PollPremiumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollPremiumRequest.ProtoReflect.Descriptor instead.
 func (*PollPremiumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{15}
 }
 
 type PollPremiumResponse struct {
@@ -853,7 +853,7 @@ type PollPremiumResponse struct {
 
 func (x *PollPremiumResponse) Reset() {
 	*x = PollPremiumResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[16]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -865,7 +865,7 @@ func (x *PollPremiumResponse) String() string {
 func (*PollPremiumResponse) ProtoMessage() {}
 
 func (x *PollPremiumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[16]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -878,7 +878,7 @@ func (x *PollPremiumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollPremiumResponse.ProtoReflect.Descriptor instead.
 func (*PollPremiumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{16}
 }
 
 type QueuePremiumDeletionRequest struct {
@@ -891,7 +891,7 @@ type QueuePremiumDeletionRequest struct {
 
 func (x *QueuePremiumDeletionRequest) Reset() {
 	*x = QueuePremiumDeletionRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[17]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -903,7 +903,7 @@ func (x *QueuePremiumDeletionRequest) String() string {
 func (*QueuePremiumDeletionRequest) ProtoMessage() {}
 
 func (x *QueuePremiumDeletionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[17]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -916,7 +916,7 @@ func (x *QueuePremiumDeletionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueuePremiumDeletionRequest.ProtoReflect.Descriptor instead.
 func (*QueuePremiumDeletionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *QueuePremiumDeletionRequest) GetShard() uint64 {
@@ -941,7 +941,7 @@ type QueuePremiumDeletionResponse struct {
 
 func (x *QueuePremiumDeletionResponse) Reset() {
 	*x = QueuePremiumDeletionResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[18]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +953,7 @@ func (x *QueuePremiumDeletionResponse) String() string {
 func (*QueuePremiumDeletionResponse) ProtoMessage() {}
 
 func (x *QueuePremiumDeletionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[18]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +966,7 @@ func (x *QueuePremiumDeletionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueuePremiumDeletionResponse.ProtoReflect.Descriptor instead.
 func (*QueuePremiumDeletionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{18}
 }
 
 type GetPremiumDeletionRequest struct {
@@ -979,7 +979,7 @@ type GetPremiumDeletionRequest struct {
 
 func (x *GetPremiumDeletionRequest) Reset() {
 	*x = GetPremiumDeletionRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[19]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -991,7 +991,7 @@ func (x *GetPremiumDeletionRequest) String() string {
 func (*GetPremiumDeletionRequest) ProtoMessage() {}
 
 func (x *GetPremiumDeletionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[19]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1004,7 +1004,7 @@ func (x *GetPremiumDeletionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPremiumDeletionRequest.ProtoReflect.Descriptor instead.
 func (*GetPremiumDeletionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetPremiumDeletionRequest) GetShard() uint64 {
@@ -1030,7 +1030,7 @@ type GetPremiumDeletionResponse struct {
 
 func (x *GetPremiumDeletionResponse) Reset() {
 	*x = GetPremiumDeletionResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[20]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1042,7 @@ func (x *GetPremiumDeletionResponse) String() string {
 func (*GetPremiumDeletionResponse) ProtoMessage() {}
 
 func (x *GetPremiumDeletionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[20]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1055,7 @@ func (x *GetPremiumDeletionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPremiumDeletionResponse.ProtoReflect.Descriptor instead.
 func (*GetPremiumDeletionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetPremiumDeletionResponse) GetDeletion() *PremiumDeletion {
@@ -1075,7 +1075,7 @@ type FinishPremiumDeletionRequest struct {
 
 func (x *FinishPremiumDeletionRequest) Reset() {
 	*x = FinishPremiumDeletionRequest{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[21]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1087,7 +1087,7 @@ func (x *FinishPremiumDeletionRequest) String() string {
 func (*FinishPremiumDeletionRequest) ProtoMessage() {}
 
 func (x *FinishPremiumDeletionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[21]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1100,7 +1100,7 @@ func (x *FinishPremiumDeletionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishPremiumDeletionRequest.ProtoReflect.Descriptor instead.
 func (*FinishPremiumDeletionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FinishPremiumDeletionRequest) GetShard() uint64 {
@@ -1125,7 +1125,7 @@ type FinishPremiumDeletionResponse struct {
 
 func (x *FinishPremiumDeletionResponse) Reset() {
 	*x = FinishPremiumDeletionResponse{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[22]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1137,7 +1137,7 @@ func (x *FinishPremiumDeletionResponse) String() string {
 func (*FinishPremiumDeletionResponse) ProtoMessage() {}
 
 func (x *FinishPremiumDeletionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[22]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1150,7 +1150,7 @@ func (x *FinishPremiumDeletionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishPremiumDeletionResponse.ProtoReflect.Descriptor instead.
 func (*FinishPremiumDeletionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{22}
 }
 
 // PremiumChanged reports a change to the user's grant or subscription. Call Premium.Get for the new status.
@@ -1163,7 +1163,7 @@ type PremiumChanged struct {
 
 func (x *PremiumChanged) Reset() {
 	*x = PremiumChanged{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[23]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1175,7 @@ func (x *PremiumChanged) String() string {
 func (*PremiumChanged) ProtoMessage() {}
 
 func (x *PremiumChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[23]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1188,7 @@ func (x *PremiumChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PremiumChanged.ProtoReflect.Descriptor instead.
 func (*PremiumChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{23}
 }
 
 // PremiumRefreshDue makes the server fetch the user's subscription. Clients can ignore it.
@@ -1200,7 +1200,7 @@ type PremiumRefreshDue struct {
 
 func (x *PremiumRefreshDue) Reset() {
 	*x = PremiumRefreshDue{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[24]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1212,7 +1212,7 @@ func (x *PremiumRefreshDue) String() string {
 func (*PremiumRefreshDue) ProtoMessage() {}
 
 func (x *PremiumRefreshDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[24]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1225,7 +1225,7 @@ func (x *PremiumRefreshDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PremiumRefreshDue.ProtoReflect.Descriptor instead.
 func (*PremiumRefreshDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{24}
 }
 
 // PremiumDeletionDue makes the server process a PremiumDeletion. Clients never receive it.
@@ -1237,7 +1237,7 @@ type PremiumDeletionDue struct {
 
 func (x *PremiumDeletionDue) Reset() {
 	*x = PremiumDeletionDue{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[25]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1249,7 @@ func (x *PremiumDeletionDue) String() string {
 func (*PremiumDeletionDue) ProtoMessage() {}
 
 func (x *PremiumDeletionDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[25]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1262,7 @@ func (x *PremiumDeletionDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PremiumDeletionDue.ProtoReflect.Descriptor instead.
 func (*PremiumDeletionDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{25}
 }
 
 // PremiumBilling is the last known state of a subscription at the provider.
@@ -1280,7 +1280,7 @@ type PremiumBilling struct {
 
 func (x *PremiumBilling) Reset() {
 	*x = PremiumBilling{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[26]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1292,7 +1292,7 @@ func (x *PremiumBilling) String() string {
 func (*PremiumBilling) ProtoMessage() {}
 
 func (x *PremiumBilling) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[26]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1305,7 +1305,7 @@ func (x *PremiumBilling) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PremiumBilling.ProtoReflect.Descriptor instead.
 func (*PremiumBilling) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PremiumBilling) GetState() PremiumBilling_State {
@@ -1362,7 +1362,7 @@ type PremiumAccount struct {
 
 func (x *PremiumAccount) Reset() {
 	*x = PremiumAccount{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[27]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1374,7 @@ func (x *PremiumAccount) String() string {
 func (*PremiumAccount) ProtoMessage() {}
 
 func (x *PremiumAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[27]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1387,7 @@ func (x *PremiumAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PremiumAccount.ProtoReflect.Descriptor instead.
 func (*PremiumAccount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PremiumAccount) GetGrantedUntil() int64 {
@@ -1423,7 +1423,7 @@ type PremiumDeletion struct {
 
 func (x *PremiumDeletion) Reset() {
 	*x = PremiumDeletion{}
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[28]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1435,7 +1435,7 @@ func (x *PremiumDeletion) String() string {
 func (*PremiumDeletion) ProtoMessage() {}
 
 func (x *PremiumDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_premium_premium_proto_msgTypes[28]
+	mi := &file_actors_feature_billing_premium_premium_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1448,7 +1448,7 @@ func (x *PremiumDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PremiumDeletion.ProtoReflect.Descriptor instead.
 func (*PremiumDeletion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_premium_premium_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_billing_premium_premium_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PremiumDeletion) GetCheckoutId() string {
@@ -1465,11 +1465,11 @@ func (x *PremiumDeletion) GetCustomerId() string {
 	return ""
 }
 
-var File_actors_feature_premium_premium_proto protoreflect.FileDescriptor
+var File_actors_feature_billing_premium_premium_proto protoreflect.FileDescriptor
 
-const file_actors_feature_premium_premium_proto_rawDesc = "" +
+const file_actors_feature_billing_premium_premium_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/premium/premium.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x13\n" +
+	",actors/feature/billing/premium/premium.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x13\n" +
 	"\x11GetPremiumRequest\"\xaf\x02\n" +
 	"\x12GetPremiumResponse\x12\x18\n" +
 	"\aenabled\x18\x01 \x01(\bR\aenabled\x12\x16\n" +
@@ -1582,20 +1582,20 @@ const file_actors_feature_premium_premium_proto_rawDesc = "" +
 	"\bpast due\x1a\x1fплатёж просрочен\"\f逾期未付Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_premium_premium_proto_rawDescOnce sync.Once
-	file_actors_feature_premium_premium_proto_rawDescData []byte
+	file_actors_feature_billing_premium_premium_proto_rawDescOnce sync.Once
+	file_actors_feature_billing_premium_premium_proto_rawDescData []byte
 )
 
-func file_actors_feature_premium_premium_proto_rawDescGZIP() []byte {
-	file_actors_feature_premium_premium_proto_rawDescOnce.Do(func() {
-		file_actors_feature_premium_premium_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_premium_premium_proto_rawDesc), len(file_actors_feature_premium_premium_proto_rawDesc)))
+func file_actors_feature_billing_premium_premium_proto_rawDescGZIP() []byte {
+	file_actors_feature_billing_premium_premium_proto_rawDescOnce.Do(func() {
+		file_actors_feature_billing_premium_premium_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_billing_premium_premium_proto_rawDesc), len(file_actors_feature_billing_premium_premium_proto_rawDesc)))
 	})
-	return file_actors_feature_premium_premium_proto_rawDescData
+	return file_actors_feature_billing_premium_premium_proto_rawDescData
 }
 
-var file_actors_feature_premium_premium_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_premium_premium_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
-var file_actors_feature_premium_premium_proto_goTypes = []any{
+var file_actors_feature_billing_premium_premium_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_billing_premium_premium_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_actors_feature_billing_premium_premium_proto_goTypes = []any{
 	(PremiumBilling_State)(0),             // 0: kith.v1.PremiumBilling.State
 	(*GetPremiumRequest)(nil),             // 1: kith.v1.GetPremiumRequest
 	(*GetPremiumResponse)(nil),            // 2: kith.v1.GetPremiumResponse
@@ -1627,7 +1627,7 @@ var file_actors_feature_premium_premium_proto_goTypes = []any{
 	(*PremiumAccount)(nil),                // 28: kith.v1.PremiumAccount
 	(*PremiumDeletion)(nil),               // 29: kith.v1.PremiumDeletion
 }
-var file_actors_feature_premium_premium_proto_depIdxs = []int32{
+var file_actors_feature_billing_premium_premium_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.GetPremiumResponse.state:type_name -> kith.v1.PremiumBilling.State
 	3,  // 1: kith.v1.GetPremiumResponse.limits:type_name -> kith.v1.PremiumLimit
 	27, // 2: kith.v1.LoadPremiumBillingResponse.billing:type_name -> kith.v1.PremiumBilling
@@ -1665,9 +1665,9 @@ var file_actors_feature_premium_premium_proto_depIdxs = []int32{
 	0,  // [0:8] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_premium_premium_proto_init() }
-func file_actors_feature_premium_premium_proto_init() {
-	if File_actors_feature_premium_premium_proto != nil {
+func init() { file_actors_feature_billing_premium_premium_proto_init() }
+func file_actors_feature_billing_premium_premium_proto_init() {
+	if File_actors_feature_billing_premium_premium_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1675,18 +1675,18 @@ func file_actors_feature_premium_premium_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_premium_premium_proto_rawDesc), len(file_actors_feature_premium_premium_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_billing_premium_premium_proto_rawDesc), len(file_actors_feature_billing_premium_premium_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_premium_premium_proto_goTypes,
-		DependencyIndexes: file_actors_feature_premium_premium_proto_depIdxs,
-		EnumInfos:         file_actors_feature_premium_premium_proto_enumTypes,
-		MessageInfos:      file_actors_feature_premium_premium_proto_msgTypes,
+		GoTypes:           file_actors_feature_billing_premium_premium_proto_goTypes,
+		DependencyIndexes: file_actors_feature_billing_premium_premium_proto_depIdxs,
+		EnumInfos:         file_actors_feature_billing_premium_premium_proto_enumTypes,
+		MessageInfos:      file_actors_feature_billing_premium_premium_proto_msgTypes,
 	}.Build()
-	File_actors_feature_premium_premium_proto = out.File
-	file_actors_feature_premium_premium_proto_goTypes = nil
-	file_actors_feature_premium_premium_proto_depIdxs = nil
+	File_actors_feature_billing_premium_premium_proto = out.File
+	file_actors_feature_billing_premium_premium_proto_goTypes = nil
+	file_actors_feature_billing_premium_premium_proto_depIdxs = nil
 }

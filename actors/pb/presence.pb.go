@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/presence/presence.proto
+// source: actors/feature/users/presence/presence.proto
 
 package pb
 
@@ -30,7 +30,7 @@ type PresenceChangedRequest struct {
 
 func (x *PresenceChangedRequest) Reset() {
 	*x = PresenceChangedRequest{}
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[0]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -42,7 +42,7 @@ func (x *PresenceChangedRequest) String() string {
 func (*PresenceChangedRequest) ProtoMessage() {}
 
 func (x *PresenceChangedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[0]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,7 +55,7 @@ func (x *PresenceChangedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceChangedRequest.ProtoReflect.Descriptor instead.
 func (*PresenceChangedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_presence_presence_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_users_presence_presence_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *PresenceChangedRequest) GetOnline() bool {
@@ -73,7 +73,7 @@ type PresenceChangedResponse struct {
 
 func (x *PresenceChangedResponse) Reset() {
 	*x = PresenceChangedResponse{}
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[1]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -85,7 +85,7 @@ func (x *PresenceChangedResponse) String() string {
 func (*PresenceChangedResponse) ProtoMessage() {}
 
 func (x *PresenceChangedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[1]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -98,7 +98,7 @@ func (x *PresenceChangedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceChangedResponse.ProtoReflect.Descriptor instead.
 func (*PresenceChangedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_presence_presence_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_users_presence_presence_proto_rawDescGZIP(), []int{1}
 }
 
 type SetStatusRequest struct {
@@ -111,7 +111,7 @@ type SetStatusRequest struct {
 
 func (x *SetStatusRequest) Reset() {
 	*x = SetStatusRequest{}
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[2]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -123,7 +123,7 @@ func (x *SetStatusRequest) String() string {
 func (*SetStatusRequest) ProtoMessage() {}
 
 func (x *SetStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[2]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -136,7 +136,7 @@ func (x *SetStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStatusRequest.ProtoReflect.Descriptor instead.
 func (*SetStatusRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_presence_presence_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_users_presence_presence_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SetStatusRequest) GetRequestId() string {
@@ -161,7 +161,7 @@ type SetStatusResponse struct {
 
 func (x *SetStatusResponse) Reset() {
 	*x = SetStatusResponse{}
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[3]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -173,7 +173,7 @@ func (x *SetStatusResponse) String() string {
 func (*SetStatusResponse) ProtoMessage() {}
 
 func (x *SetStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[3]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -186,7 +186,7 @@ func (x *SetStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStatusResponse.ProtoReflect.Descriptor instead.
 func (*SetStatusResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_presence_presence_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_users_presence_presence_proto_rawDescGZIP(), []int{3}
 }
 
 // StatusChanged is sent to a user's devices when their status changes. Call People.Get for the new value.
@@ -198,7 +198,7 @@ type StatusChanged struct {
 
 func (x *StatusChanged) Reset() {
 	*x = StatusChanged{}
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[4]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +210,7 @@ func (x *StatusChanged) String() string {
 func (*StatusChanged) ProtoMessage() {}
 
 func (x *StatusChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[4]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +223,7 @@ func (x *StatusChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChanged.ProtoReflect.Descriptor instead.
 func (*StatusChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_presence_presence_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_users_presence_presence_proto_rawDescGZIP(), []int{4}
 }
 
 // LastSeen contains the time when the user was last online, and their status text.
@@ -237,7 +237,7 @@ type LastSeen struct {
 
 func (x *LastSeen) Reset() {
 	*x = LastSeen{}
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[5]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -249,7 +249,7 @@ func (x *LastSeen) String() string {
 func (*LastSeen) ProtoMessage() {}
 
 func (x *LastSeen) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_presence_presence_proto_msgTypes[5]
+	mi := &file_actors_feature_users_presence_presence_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -262,7 +262,7 @@ func (x *LastSeen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastSeen.ProtoReflect.Descriptor instead.
 func (*LastSeen) Descriptor() ([]byte, []int) {
-	return file_actors_feature_presence_presence_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_users_presence_presence_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LastSeen) GetAt() int64 {
@@ -279,11 +279,11 @@ func (x *LastSeen) GetStatus() string {
 	return ""
 }
 
-var File_actors_feature_presence_presence_proto protoreflect.FileDescriptor
+var File_actors_feature_users_presence_presence_proto protoreflect.FileDescriptor
 
-const file_actors_feature_presence_presence_proto_rawDesc = "" +
+const file_actors_feature_users_presence_presence_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/presence/presence.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"0\n" +
+	",actors/feature/users/presence/presence.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"0\n" +
 	"\x16PresenceChangedRequest\x12\x16\n" +
 	"\x06online\x18\x01 \x01(\bR\x06online\"\x19\n" +
 	"\x17PresenceChangedResponse\"O\n" +
@@ -301,19 +301,19 @@ const file_actors_feature_presence_presence_proto_rawDesc = "" +
 	"\tSetStatus\x12\x19.kith.v1.SetStatusRequest\x1a\x1a.kith.v1.SetStatusResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_presence_presence_proto_rawDescOnce sync.Once
-	file_actors_feature_presence_presence_proto_rawDescData []byte
+	file_actors_feature_users_presence_presence_proto_rawDescOnce sync.Once
+	file_actors_feature_users_presence_presence_proto_rawDescData []byte
 )
 
-func file_actors_feature_presence_presence_proto_rawDescGZIP() []byte {
-	file_actors_feature_presence_presence_proto_rawDescOnce.Do(func() {
-		file_actors_feature_presence_presence_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_presence_presence_proto_rawDesc), len(file_actors_feature_presence_presence_proto_rawDesc)))
+func file_actors_feature_users_presence_presence_proto_rawDescGZIP() []byte {
+	file_actors_feature_users_presence_presence_proto_rawDescOnce.Do(func() {
+		file_actors_feature_users_presence_presence_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_users_presence_presence_proto_rawDesc), len(file_actors_feature_users_presence_presence_proto_rawDesc)))
 	})
-	return file_actors_feature_presence_presence_proto_rawDescData
+	return file_actors_feature_users_presence_presence_proto_rawDescData
 }
 
-var file_actors_feature_presence_presence_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
-var file_actors_feature_presence_presence_proto_goTypes = []any{
+var file_actors_feature_users_presence_presence_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_actors_feature_users_presence_presence_proto_goTypes = []any{
 	(*PresenceChangedRequest)(nil),  // 0: kith.v1.PresenceChangedRequest
 	(*PresenceChangedResponse)(nil), // 1: kith.v1.PresenceChangedResponse
 	(*SetStatusRequest)(nil),        // 2: kith.v1.SetStatusRequest
@@ -321,7 +321,7 @@ var file_actors_feature_presence_presence_proto_goTypes = []any{
 	(*StatusChanged)(nil),           // 4: kith.v1.StatusChanged
 	(*LastSeen)(nil),                // 5: kith.v1.LastSeen
 }
-var file_actors_feature_presence_presence_proto_depIdxs = []int32{
+var file_actors_feature_users_presence_presence_proto_depIdxs = []int32{
 	0, // 0: kith.v1.Presence.Changed:input_type -> kith.v1.PresenceChangedRequest
 	2, // 1: kith.v1.Presence.SetStatus:input_type -> kith.v1.SetStatusRequest
 	1, // 2: kith.v1.Presence.Changed:output_type -> kith.v1.PresenceChangedResponse
@@ -333,9 +333,9 @@ var file_actors_feature_presence_presence_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_presence_presence_proto_init() }
-func file_actors_feature_presence_presence_proto_init() {
-	if File_actors_feature_presence_presence_proto != nil {
+func init() { file_actors_feature_users_presence_presence_proto_init() }
+func file_actors_feature_users_presence_presence_proto_init() {
+	if File_actors_feature_users_presence_presence_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -343,17 +343,17 @@ func file_actors_feature_presence_presence_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_presence_presence_proto_rawDesc), len(file_actors_feature_presence_presence_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_users_presence_presence_proto_rawDesc), len(file_actors_feature_users_presence_presence_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_presence_presence_proto_goTypes,
-		DependencyIndexes: file_actors_feature_presence_presence_proto_depIdxs,
-		MessageInfos:      file_actors_feature_presence_presence_proto_msgTypes,
+		GoTypes:           file_actors_feature_users_presence_presence_proto_goTypes,
+		DependencyIndexes: file_actors_feature_users_presence_presence_proto_depIdxs,
+		MessageInfos:      file_actors_feature_users_presence_presence_proto_msgTypes,
 	}.Build()
-	File_actors_feature_presence_presence_proto = out.File
-	file_actors_feature_presence_presence_proto_goTypes = nil
-	file_actors_feature_presence_presence_proto_depIdxs = nil
+	File_actors_feature_users_presence_presence_proto = out.File
+	file_actors_feature_users_presence_presence_proto_goTypes = nil
+	file_actors_feature_users_presence_presence_proto_depIdxs = nil
 }

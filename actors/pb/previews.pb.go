@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/previews/previews.proto
+// source: actors/feature/messaging/previews/previews.proto
 
 package pb
 
@@ -30,7 +30,7 @@ type FetchPreviewRequest struct {
 
 func (x *FetchPreviewRequest) Reset() {
 	*x = FetchPreviewRequest{}
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -42,7 +42,7 @@ func (x *FetchPreviewRequest) String() string {
 func (*FetchPreviewRequest) ProtoMessage() {}
 
 func (x *FetchPreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,7 +55,7 @@ func (x *FetchPreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchPreviewRequest.ProtoReflect.Descriptor instead.
 func (*FetchPreviewRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_previews_previews_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_previews_previews_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *FetchPreviewRequest) GetUrl() string {
@@ -76,7 +76,7 @@ type FetchPreviewResponse struct {
 
 func (x *FetchPreviewResponse) Reset() {
 	*x = FetchPreviewResponse{}
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -88,7 +88,7 @@ func (x *FetchPreviewResponse) String() string {
 func (*FetchPreviewResponse) ProtoMessage() {}
 
 func (x *FetchPreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -101,7 +101,7 @@ func (x *FetchPreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchPreviewResponse.ProtoReflect.Descriptor instead.
 func (*FetchPreviewResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_previews_previews_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_previews_previews_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *FetchPreviewResponse) GetPreview() *Link {
@@ -123,7 +123,7 @@ type SetPreviewRequest struct {
 
 func (x *SetPreviewRequest) Reset() {
 	*x = SetPreviewRequest{}
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -135,7 +135,7 @@ func (x *SetPreviewRequest) String() string {
 func (*SetPreviewRequest) ProtoMessage() {}
 
 func (x *SetPreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -148,7 +148,7 @@ func (x *SetPreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreviewRequest.ProtoReflect.Descriptor instead.
 func (*SetPreviewRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_previews_previews_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_previews_previews_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SetPreviewRequest) GetConversationId() uint64 {
@@ -188,7 +188,7 @@ type SetPreviewResponse struct {
 
 func (x *SetPreviewResponse) Reset() {
 	*x = SetPreviewResponse{}
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -200,7 +200,7 @@ func (x *SetPreviewResponse) String() string {
 func (*SetPreviewResponse) ProtoMessage() {}
 
 func (x *SetPreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -213,7 +213,7 @@ func (x *SetPreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreviewResponse.ProtoReflect.Descriptor instead.
 func (*SetPreviewResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_previews_previews_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_previews_previews_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SetPreviewResponse) GetSeq() uint64 {
@@ -231,7 +231,7 @@ type PreviewSettingsRequest struct {
 
 func (x *PreviewSettingsRequest) Reset() {
 	*x = PreviewSettingsRequest{}
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -243,7 +243,7 @@ func (x *PreviewSettingsRequest) String() string {
 func (*PreviewSettingsRequest) ProtoMessage() {}
 
 func (x *PreviewSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -256,7 +256,7 @@ func (x *PreviewSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewSettingsRequest.ProtoReflect.Descriptor instead.
 func (*PreviewSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_previews_previews_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_previews_previews_proto_rawDescGZIP(), []int{4}
 }
 
 type PreviewSettingsResponse struct {
@@ -269,7 +269,7 @@ type PreviewSettingsResponse struct {
 
 func (x *PreviewSettingsResponse) Reset() {
 	*x = PreviewSettingsResponse{}
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -281,7 +281,7 @@ func (x *PreviewSettingsResponse) String() string {
 func (*PreviewSettingsResponse) ProtoMessage() {}
 
 func (x *PreviewSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -294,7 +294,7 @@ func (x *PreviewSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewSettingsResponse.ProtoReflect.Descriptor instead.
 func (*PreviewSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_previews_previews_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_previews_previews_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PreviewSettingsResponse) GetAvailable() bool {
@@ -321,7 +321,7 @@ type SetPreviewsEnabledRequest struct {
 
 func (x *SetPreviewsEnabledRequest) Reset() {
 	*x = SetPreviewsEnabledRequest{}
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -333,7 +333,7 @@ func (x *SetPreviewsEnabledRequest) String() string {
 func (*SetPreviewsEnabledRequest) ProtoMessage() {}
 
 func (x *SetPreviewsEnabledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -346,7 +346,7 @@ func (x *SetPreviewsEnabledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreviewsEnabledRequest.ProtoReflect.Descriptor instead.
 func (*SetPreviewsEnabledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_previews_previews_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_previews_previews_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetPreviewsEnabledRequest) GetRequestId() string {
@@ -371,7 +371,7 @@ type SetPreviewsEnabledResponse struct {
 
 func (x *SetPreviewsEnabledResponse) Reset() {
 	*x = SetPreviewsEnabledResponse{}
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -383,7 +383,7 @@ func (x *SetPreviewsEnabledResponse) String() string {
 func (*SetPreviewsEnabledResponse) ProtoMessage() {}
 
 func (x *SetPreviewsEnabledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -396,7 +396,7 @@ func (x *SetPreviewsEnabledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreviewsEnabledResponse.ProtoReflect.Descriptor instead.
 func (*SetPreviewsEnabledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_previews_previews_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_previews_previews_proto_rawDescGZIP(), []int{7}
 }
 
 // A PreviewOptOut row exists while a user has link previews turned off.
@@ -409,7 +409,7 @@ type PreviewOptOut struct {
 
 func (x *PreviewOptOut) Reset() {
 	*x = PreviewOptOut{}
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -421,7 +421,7 @@ func (x *PreviewOptOut) String() string {
 func (*PreviewOptOut) ProtoMessage() {}
 
 func (x *PreviewOptOut) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_previews_previews_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_previews_previews_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -434,7 +434,7 @@ func (x *PreviewOptOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewOptOut.ProtoReflect.Descriptor instead.
 func (*PreviewOptOut) Descriptor() ([]byte, []int) {
-	return file_actors_feature_previews_previews_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_previews_previews_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PreviewOptOut) GetPreviewsOff() bool {
@@ -444,11 +444,11 @@ func (x *PreviewOptOut) GetPreviewsOff() bool {
 	return false
 }
 
-var File_actors_feature_previews_previews_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_previews_previews_proto protoreflect.FileDescriptor
 
-const file_actors_feature_previews_previews_proto_rawDesc = "" +
+const file_actors_feature_messaging_previews_previews_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/previews/previews.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"'\n" +
+	"0actors/feature/messaging/previews/previews.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"'\n" +
 	"\x13FetchPreviewRequest\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\"?\n" +
 	"\x14FetchPreviewResponse\x12'\n" +
@@ -483,19 +483,19 @@ const file_actors_feature_previews_previews_proto_rawDesc = "" +
 	"\fpreviews off\x1a)предпросмотр отключён\"\x0f已关闭预览Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_previews_previews_proto_rawDescOnce sync.Once
-	file_actors_feature_previews_previews_proto_rawDescData []byte
+	file_actors_feature_messaging_previews_previews_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_previews_previews_proto_rawDescData []byte
 )
 
-func file_actors_feature_previews_previews_proto_rawDescGZIP() []byte {
-	file_actors_feature_previews_previews_proto_rawDescOnce.Do(func() {
-		file_actors_feature_previews_previews_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_previews_previews_proto_rawDesc), len(file_actors_feature_previews_previews_proto_rawDesc)))
+func file_actors_feature_messaging_previews_previews_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_previews_previews_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_previews_previews_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_previews_previews_proto_rawDesc), len(file_actors_feature_messaging_previews_previews_proto_rawDesc)))
 	})
-	return file_actors_feature_previews_previews_proto_rawDescData
+	return file_actors_feature_messaging_previews_previews_proto_rawDescData
 }
 
-var file_actors_feature_previews_previews_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
-var file_actors_feature_previews_previews_proto_goTypes = []any{
+var file_actors_feature_messaging_previews_previews_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_actors_feature_messaging_previews_previews_proto_goTypes = []any{
 	(*FetchPreviewRequest)(nil),        // 0: kith.v1.FetchPreviewRequest
 	(*FetchPreviewResponse)(nil),       // 1: kith.v1.FetchPreviewResponse
 	(*SetPreviewRequest)(nil),          // 2: kith.v1.SetPreviewRequest
@@ -507,7 +507,7 @@ var file_actors_feature_previews_previews_proto_goTypes = []any{
 	(*PreviewOptOut)(nil),              // 8: kith.v1.PreviewOptOut
 	(*Link)(nil),                       // 9: kith.v1.Link
 }
-var file_actors_feature_previews_previews_proto_depIdxs = []int32{
+var file_actors_feature_messaging_previews_previews_proto_depIdxs = []int32{
 	9, // 0: kith.v1.FetchPreviewResponse.preview:type_name -> kith.v1.Link
 	9, // 1: kith.v1.SetPreviewRequest.preview:type_name -> kith.v1.Link
 	0, // 2: kith.v1.Previews.Fetch:input_type -> kith.v1.FetchPreviewRequest
@@ -525,28 +525,28 @@ var file_actors_feature_previews_previews_proto_depIdxs = []int32{
 	0, // [0:2] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_previews_previews_proto_init() }
-func file_actors_feature_previews_previews_proto_init() {
-	if File_actors_feature_previews_previews_proto != nil {
+func init() { file_actors_feature_messaging_previews_previews_proto_init() }
+func file_actors_feature_messaging_previews_previews_proto_init() {
+	if File_actors_feature_messaging_previews_previews_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_previews_previews_proto_rawDesc), len(file_actors_feature_previews_previews_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_previews_previews_proto_rawDesc), len(file_actors_feature_messaging_previews_previews_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_previews_previews_proto_goTypes,
-		DependencyIndexes: file_actors_feature_previews_previews_proto_depIdxs,
-		MessageInfos:      file_actors_feature_previews_previews_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_previews_previews_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_previews_previews_proto_depIdxs,
+		MessageInfos:      file_actors_feature_messaging_previews_previews_proto_msgTypes,
 	}.Build()
-	File_actors_feature_previews_previews_proto = out.File
-	file_actors_feature_previews_previews_proto_goTypes = nil
-	file_actors_feature_previews_previews_proto_depIdxs = nil
+	File_actors_feature_messaging_previews_previews_proto = out.File
+	file_actors_feature_messaging_previews_previews_proto_goTypes = nil
+	file_actors_feature_messaging_previews_previews_proto_depIdxs = nil
 }

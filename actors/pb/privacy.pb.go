@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/privacy/privacy.proto
+// source: actors/feature/users/privacy/privacy.proto
 
 package pb
 
@@ -54,11 +54,11 @@ func (x SetPrivacyExceptionRequest_Rule) String() string {
 }
 
 func (SetPrivacyExceptionRequest_Rule) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_privacy_privacy_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_users_privacy_privacy_proto_enumTypes[0].Descriptor()
 }
 
 func (SetPrivacyExceptionRequest_Rule) Type() protoreflect.EnumType {
-	return &file_actors_feature_privacy_privacy_proto_enumTypes[0]
+	return &file_actors_feature_users_privacy_privacy_proto_enumTypes[0]
 }
 
 func (x SetPrivacyExceptionRequest_Rule) Number() protoreflect.EnumNumber {
@@ -67,7 +67,7 @@ func (x SetPrivacyExceptionRequest_Rule) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SetPrivacyExceptionRequest_Rule.Descriptor instead.
 func (SetPrivacyExceptionRequest_Rule) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{5, 0}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{5, 0}
 }
 
 type GetPrivacyRequest struct {
@@ -78,7 +78,7 @@ type GetPrivacyRequest struct {
 
 func (x *GetPrivacyRequest) Reset() {
 	*x = GetPrivacyRequest{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[0]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -90,7 +90,7 @@ func (x *GetPrivacyRequest) String() string {
 func (*GetPrivacyRequest) ProtoMessage() {}
 
 func (x *GetPrivacyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[0]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -103,7 +103,7 @@ func (x *GetPrivacyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPrivacyRequest.ProtoReflect.Descriptor instead.
 func (*GetPrivacyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{0}
 }
 
 type GetPrivacyResponse struct {
@@ -115,7 +115,7 @@ type GetPrivacyResponse struct {
 
 func (x *GetPrivacyResponse) Reset() {
 	*x = GetPrivacyResponse{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[1]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -127,7 +127,7 @@ func (x *GetPrivacyResponse) String() string {
 func (*GetPrivacyResponse) ProtoMessage() {}
 
 func (x *GetPrivacyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[1]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -140,7 +140,7 @@ func (x *GetPrivacyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPrivacyResponse.ProtoReflect.Descriptor instead.
 func (*GetPrivacyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *GetPrivacyResponse) GetSettings() []*PrivacySetting {
@@ -162,7 +162,7 @@ type PrivacySetting struct {
 
 func (x *PrivacySetting) Reset() {
 	*x = PrivacySetting{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[2]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -174,7 +174,7 @@ func (x *PrivacySetting) String() string {
 func (*PrivacySetting) ProtoMessage() {}
 
 func (x *PrivacySetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[2]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -187,7 +187,7 @@ func (x *PrivacySetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivacySetting.ProtoReflect.Descriptor instead.
 func (*PrivacySetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PrivacySetting) GetAct() PrivacyAction {
@@ -229,7 +229,7 @@ type SetPrivacyRequest struct {
 
 func (x *SetPrivacyRequest) Reset() {
 	*x = SetPrivacyRequest{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[3]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -241,7 +241,7 @@ func (x *SetPrivacyRequest) String() string {
 func (*SetPrivacyRequest) ProtoMessage() {}
 
 func (x *SetPrivacyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[3]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -254,7 +254,7 @@ func (x *SetPrivacyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPrivacyRequest.ProtoReflect.Descriptor instead.
 func (*SetPrivacyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SetPrivacyRequest) GetRequestId() string {
@@ -286,7 +286,7 @@ type SetPrivacyResponse struct {
 
 func (x *SetPrivacyResponse) Reset() {
 	*x = SetPrivacyResponse{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[4]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -298,7 +298,7 @@ func (x *SetPrivacyResponse) String() string {
 func (*SetPrivacyResponse) ProtoMessage() {}
 
 func (x *SetPrivacyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[4]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -311,7 +311,7 @@ func (x *SetPrivacyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPrivacyResponse.ProtoReflect.Descriptor instead.
 func (*SetPrivacyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{4}
 }
 
 type SetPrivacyExceptionRequest struct {
@@ -326,7 +326,7 @@ type SetPrivacyExceptionRequest struct {
 
 func (x *SetPrivacyExceptionRequest) Reset() {
 	*x = SetPrivacyExceptionRequest{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[5]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -338,7 +338,7 @@ func (x *SetPrivacyExceptionRequest) String() string {
 func (*SetPrivacyExceptionRequest) ProtoMessage() {}
 
 func (x *SetPrivacyExceptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[5]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -351,7 +351,7 @@ func (x *SetPrivacyExceptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPrivacyExceptionRequest.ProtoReflect.Descriptor instead.
 func (*SetPrivacyExceptionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SetPrivacyExceptionRequest) GetRequestId() string {
@@ -390,7 +390,7 @@ type SetPrivacyExceptionResponse struct {
 
 func (x *SetPrivacyExceptionResponse) Reset() {
 	*x = SetPrivacyExceptionResponse{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[6]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -402,7 +402,7 @@ func (x *SetPrivacyExceptionResponse) String() string {
 func (*SetPrivacyExceptionResponse) ProtoMessage() {}
 
 func (x *SetPrivacyExceptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[6]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -415,7 +415,7 @@ func (x *SetPrivacyExceptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPrivacyExceptionResponse.ProtoReflect.Descriptor instead.
 func (*SetPrivacyExceptionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{6}
 }
 
 type PrivacyExceptionsRequest struct {
@@ -429,7 +429,7 @@ type PrivacyExceptionsRequest struct {
 
 func (x *PrivacyExceptionsRequest) Reset() {
 	*x = PrivacyExceptionsRequest{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[7]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +441,7 @@ func (x *PrivacyExceptionsRequest) String() string {
 func (*PrivacyExceptionsRequest) ProtoMessage() {}
 
 func (x *PrivacyExceptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[7]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +454,7 @@ func (x *PrivacyExceptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivacyExceptionsRequest.ProtoReflect.Descriptor instead.
 func (*PrivacyExceptionsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PrivacyExceptionsRequest) GetAct() PrivacyAction {
@@ -488,7 +488,7 @@ type PrivacyExceptionsResponse struct {
 
 func (x *PrivacyExceptionsResponse) Reset() {
 	*x = PrivacyExceptionsResponse{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[8]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +500,7 @@ func (x *PrivacyExceptionsResponse) String() string {
 func (*PrivacyExceptionsResponse) ProtoMessage() {}
 
 func (x *PrivacyExceptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[8]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +513,7 @@ func (x *PrivacyExceptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivacyExceptionsResponse.ProtoReflect.Descriptor instead.
 func (*PrivacyExceptionsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PrivacyExceptionsResponse) GetExceptions() []*PrivacyException {
@@ -545,7 +545,7 @@ type ExplainPrivacyRequest struct {
 
 func (x *ExplainPrivacyRequest) Reset() {
 	*x = ExplainPrivacyRequest{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[9]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +557,7 @@ func (x *ExplainPrivacyRequest) String() string {
 func (*ExplainPrivacyRequest) ProtoMessage() {}
 
 func (x *ExplainPrivacyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[9]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +570,7 @@ func (x *ExplainPrivacyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainPrivacyRequest.ProtoReflect.Descriptor instead.
 func (*ExplainPrivacyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ExplainPrivacyRequest) GetUserId() string {
@@ -603,7 +603,7 @@ type ExplainPrivacyResponse struct {
 
 func (x *ExplainPrivacyResponse) Reset() {
 	*x = ExplainPrivacyResponse{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[10]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -615,7 +615,7 @@ func (x *ExplainPrivacyResponse) String() string {
 func (*ExplainPrivacyResponse) ProtoMessage() {}
 
 func (x *ExplainPrivacyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[10]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -628,7 +628,7 @@ func (x *ExplainPrivacyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainPrivacyResponse.ProtoReflect.Descriptor instead.
 func (*ExplainPrivacyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ExplainPrivacyResponse) GetDecisions() []*PrivacyDecision {
@@ -650,7 +650,7 @@ type PrivacyDecision struct {
 
 func (x *PrivacyDecision) Reset() {
 	*x = PrivacyDecision{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[11]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -662,7 +662,7 @@ func (x *PrivacyDecision) String() string {
 func (*PrivacyDecision) ProtoMessage() {}
 
 func (x *PrivacyDecision) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[11]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -675,7 +675,7 @@ func (x *PrivacyDecision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivacyDecision.ProtoReflect.Descriptor instead.
 func (*PrivacyDecision) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PrivacyDecision) GetAct() PrivacyAction {
@@ -716,7 +716,7 @@ type BlockRequest struct {
 
 func (x *BlockRequest) Reset() {
 	*x = BlockRequest{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[12]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +728,7 @@ func (x *BlockRequest) String() string {
 func (*BlockRequest) ProtoMessage() {}
 
 func (x *BlockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[12]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +741,7 @@ func (x *BlockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockRequest.ProtoReflect.Descriptor instead.
 func (*BlockRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *BlockRequest) GetRequestId() string {
@@ -766,7 +766,7 @@ type BlockResponse struct {
 
 func (x *BlockResponse) Reset() {
 	*x = BlockResponse{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[13]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -778,7 +778,7 @@ func (x *BlockResponse) String() string {
 func (*BlockResponse) ProtoMessage() {}
 
 func (x *BlockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[13]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -791,7 +791,7 @@ func (x *BlockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockResponse.ProtoReflect.Descriptor instead.
 func (*BlockResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{13}
 }
 
 type UnblockRequest struct {
@@ -804,7 +804,7 @@ type UnblockRequest struct {
 
 func (x *UnblockRequest) Reset() {
 	*x = UnblockRequest{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[14]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -816,7 +816,7 @@ func (x *UnblockRequest) String() string {
 func (*UnblockRequest) ProtoMessage() {}
 
 func (x *UnblockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[14]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -829,7 +829,7 @@ func (x *UnblockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockRequest.ProtoReflect.Descriptor instead.
 func (*UnblockRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UnblockRequest) GetRequestId() string {
@@ -854,7 +854,7 @@ type UnblockResponse struct {
 
 func (x *UnblockResponse) Reset() {
 	*x = UnblockResponse{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[15]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -866,7 +866,7 @@ func (x *UnblockResponse) String() string {
 func (*UnblockResponse) ProtoMessage() {}
 
 func (x *UnblockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[15]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -879,7 +879,7 @@ func (x *UnblockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockResponse.ProtoReflect.Descriptor instead.
 func (*UnblockResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{15}
 }
 
 type ListBlockedRequest struct {
@@ -892,7 +892,7 @@ type ListBlockedRequest struct {
 
 func (x *ListBlockedRequest) Reset() {
 	*x = ListBlockedRequest{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[16]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -904,7 +904,7 @@ func (x *ListBlockedRequest) String() string {
 func (*ListBlockedRequest) ProtoMessage() {}
 
 func (x *ListBlockedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[16]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -917,7 +917,7 @@ func (x *ListBlockedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBlockedRequest.ProtoReflect.Descriptor instead.
 func (*ListBlockedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListBlockedRequest) GetCursor() string {
@@ -944,7 +944,7 @@ type ListBlockedResponse struct {
 
 func (x *ListBlockedResponse) Reset() {
 	*x = ListBlockedResponse{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[17]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -956,7 +956,7 @@ func (x *ListBlockedResponse) String() string {
 func (*ListBlockedResponse) ProtoMessage() {}
 
 func (x *ListBlockedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[17]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -969,7 +969,7 @@ func (x *ListBlockedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBlockedResponse.ProtoReflect.Descriptor instead.
 func (*ListBlockedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListBlockedResponse) GetPeople() []*BlockedPerson {
@@ -997,7 +997,7 @@ type PrivacyChanged struct {
 
 func (x *PrivacyChanged) Reset() {
 	*x = PrivacyChanged{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[18]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1009,7 @@ func (x *PrivacyChanged) String() string {
 func (*PrivacyChanged) ProtoMessage() {}
 
 func (x *PrivacyChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[18]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1022,7 @@ func (x *PrivacyChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivacyChanged.ProtoReflect.Descriptor instead.
 func (*PrivacyChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PrivacyChanged) GetAct() PrivacyAction {
@@ -1043,7 +1043,7 @@ type PersonBlocked struct {
 
 func (x *PersonBlocked) Reset() {
 	*x = PersonBlocked{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[19]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1055,7 +1055,7 @@ func (x *PersonBlocked) String() string {
 func (*PersonBlocked) ProtoMessage() {}
 
 func (x *PersonBlocked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[19]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1068,7 +1068,7 @@ func (x *PersonBlocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonBlocked.ProtoReflect.Descriptor instead.
 func (*PersonBlocked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PersonBlocked) GetUserId() string {
@@ -1088,7 +1088,7 @@ type PersonUnblocked struct {
 
 func (x *PersonUnblocked) Reset() {
 	*x = PersonUnblocked{}
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[20]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1100,7 +1100,7 @@ func (x *PersonUnblocked) String() string {
 func (*PersonUnblocked) ProtoMessage() {}
 
 func (x *PersonUnblocked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[20]
+	mi := &file_actors_feature_users_privacy_privacy_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1113,7 +1113,7 @@ func (x *PersonUnblocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonUnblocked.ProtoReflect.Descriptor instead.
 func (*PersonUnblocked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_users_privacy_privacy_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PersonUnblocked) GetUserId() string {
@@ -1123,11 +1123,11 @@ func (x *PersonUnblocked) GetUserId() string {
 	return ""
 }
 
-var File_actors_feature_privacy_privacy_proto protoreflect.FileDescriptor
+var File_actors_feature_users_privacy_privacy_proto protoreflect.FileDescriptor
 
-const file_actors_feature_privacy_privacy_proto_rawDesc = "" +
+const file_actors_feature_users_privacy_privacy_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/privacy/privacy.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"\x13\n" +
+	"*actors/feature/users/privacy/privacy.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"\x13\n" +
 	"\x11GetPrivacyRequest\"I\n" +
 	"\x12GetPrivacyResponse\x123\n" +
 	"\bsettings\x18\x01 \x03(\v2\x17.kith.v1.PrivacySettingR\bsettings\"\xa1\x01\n" +
@@ -1209,20 +1209,20 @@ const file_actors_feature_privacy_privacy_proto_rawDesc = "" +
 	"\aBlocked\x12\x1b.kith.v1.ListBlockedRequest\x1a\x1c.kith.v1.ListBlockedResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_privacy_privacy_proto_rawDescOnce sync.Once
-	file_actors_feature_privacy_privacy_proto_rawDescData []byte
+	file_actors_feature_users_privacy_privacy_proto_rawDescOnce sync.Once
+	file_actors_feature_users_privacy_privacy_proto_rawDescData []byte
 )
 
-func file_actors_feature_privacy_privacy_proto_rawDescGZIP() []byte {
-	file_actors_feature_privacy_privacy_proto_rawDescOnce.Do(func() {
-		file_actors_feature_privacy_privacy_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_privacy_privacy_proto_rawDesc), len(file_actors_feature_privacy_privacy_proto_rawDesc)))
+func file_actors_feature_users_privacy_privacy_proto_rawDescGZIP() []byte {
+	file_actors_feature_users_privacy_privacy_proto_rawDescOnce.Do(func() {
+		file_actors_feature_users_privacy_privacy_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_users_privacy_privacy_proto_rawDesc), len(file_actors_feature_users_privacy_privacy_proto_rawDesc)))
 	})
-	return file_actors_feature_privacy_privacy_proto_rawDescData
+	return file_actors_feature_users_privacy_privacy_proto_rawDescData
 }
 
-var file_actors_feature_privacy_privacy_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_privacy_privacy_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
-var file_actors_feature_privacy_privacy_proto_goTypes = []any{
+var file_actors_feature_users_privacy_privacy_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_users_privacy_privacy_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_actors_feature_users_privacy_privacy_proto_goTypes = []any{
 	(SetPrivacyExceptionRequest_Rule)(0), // 0: kith.v1.SetPrivacyExceptionRequest.Rule
 	(*GetPrivacyRequest)(nil),            // 1: kith.v1.GetPrivacyRequest
 	(*GetPrivacyResponse)(nil),           // 2: kith.v1.GetPrivacyResponse
@@ -1251,7 +1251,7 @@ var file_actors_feature_privacy_privacy_proto_goTypes = []any{
 	(Reason)(0),                          // 25: kith.v1.Reason
 	(*BlockedPerson)(nil),                // 26: kith.v1.BlockedPerson
 }
-var file_actors_feature_privacy_privacy_proto_depIdxs = []int32{
+var file_actors_feature_users_privacy_privacy_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.GetPrivacyResponse.settings:type_name -> kith.v1.PrivacySetting
 	22, // 1: kith.v1.PrivacySetting.act:type_name -> kith.v1.PrivacyAction
 	23, // 2: kith.v1.PrivacySetting.audience:type_name -> kith.v1.Audience
@@ -1291,9 +1291,9 @@ var file_actors_feature_privacy_privacy_proto_depIdxs = []int32{
 	0,  // [0:16] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_privacy_privacy_proto_init() }
-func file_actors_feature_privacy_privacy_proto_init() {
-	if File_actors_feature_privacy_privacy_proto != nil {
+func init() { file_actors_feature_users_privacy_privacy_proto_init() }
+func file_actors_feature_users_privacy_privacy_proto_init() {
+	if File_actors_feature_users_privacy_privacy_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1302,18 +1302,18 @@ func file_actors_feature_privacy_privacy_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_privacy_privacy_proto_rawDesc), len(file_actors_feature_privacy_privacy_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_users_privacy_privacy_proto_rawDesc), len(file_actors_feature_users_privacy_privacy_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_privacy_privacy_proto_goTypes,
-		DependencyIndexes: file_actors_feature_privacy_privacy_proto_depIdxs,
-		EnumInfos:         file_actors_feature_privacy_privacy_proto_enumTypes,
-		MessageInfos:      file_actors_feature_privacy_privacy_proto_msgTypes,
+		GoTypes:           file_actors_feature_users_privacy_privacy_proto_goTypes,
+		DependencyIndexes: file_actors_feature_users_privacy_privacy_proto_depIdxs,
+		EnumInfos:         file_actors_feature_users_privacy_privacy_proto_enumTypes,
+		MessageInfos:      file_actors_feature_users_privacy_privacy_proto_msgTypes,
 	}.Build()
-	File_actors_feature_privacy_privacy_proto = out.File
-	file_actors_feature_privacy_privacy_proto_goTypes = nil
-	file_actors_feature_privacy_privacy_proto_depIdxs = nil
+	File_actors_feature_users_privacy_privacy_proto = out.File
+	file_actors_feature_users_privacy_privacy_proto_goTypes = nil
+	file_actors_feature_users_privacy_privacy_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/profiles/profiles.proto
+// source: actors/feature/users/profiles/profiles.proto
 
 package pb
 
@@ -44,7 +44,7 @@ type ChangeProfileRequest struct {
 
 func (x *ChangeProfileRequest) Reset() {
 	*x = ChangeProfileRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[0]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -56,7 +56,7 @@ func (x *ChangeProfileRequest) String() string {
 func (*ChangeProfileRequest) ProtoMessage() {}
 
 func (x *ChangeProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[0]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -69,7 +69,7 @@ func (x *ChangeProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeProfileRequest.ProtoReflect.Descriptor instead.
 func (*ChangeProfileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ChangeProfileRequest) GetRequestId() string {
@@ -129,7 +129,7 @@ type ChangeProfileResponse struct {
 
 func (x *ChangeProfileResponse) Reset() {
 	*x = ChangeProfileResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[1]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -141,7 +141,7 @@ func (x *ChangeProfileResponse) String() string {
 func (*ChangeProfileResponse) ProtoMessage() {}
 
 func (x *ChangeProfileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[1]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -154,7 +154,7 @@ func (x *ChangeProfileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeProfileResponse.ProtoReflect.Descriptor instead.
 func (*ChangeProfileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{1}
 }
 
 type ClaimNameRequest struct {
@@ -167,7 +167,7 @@ type ClaimNameRequest struct {
 
 func (x *ClaimNameRequest) Reset() {
 	*x = ClaimNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[2]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -179,7 +179,7 @@ func (x *ClaimNameRequest) String() string {
 func (*ClaimNameRequest) ProtoMessage() {}
 
 func (x *ClaimNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[2]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -192,7 +192,7 @@ func (x *ClaimNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNameRequest.ProtoReflect.Descriptor instead.
 func (*ClaimNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ClaimNameRequest) GetUsername() string {
@@ -217,7 +217,7 @@ type ClaimNameResponse struct {
 
 func (x *ClaimNameResponse) Reset() {
 	*x = ClaimNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[3]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -229,7 +229,7 @@ func (x *ClaimNameResponse) String() string {
 func (*ClaimNameResponse) ProtoMessage() {}
 
 func (x *ClaimNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[3]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -242,7 +242,7 @@ func (x *ClaimNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNameResponse.ProtoReflect.Descriptor instead.
 func (*ClaimNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{3}
 }
 
 type DropNameRequest struct {
@@ -255,7 +255,7 @@ type DropNameRequest struct {
 
 func (x *DropNameRequest) Reset() {
 	*x = DropNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[4]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -267,7 +267,7 @@ func (x *DropNameRequest) String() string {
 func (*DropNameRequest) ProtoMessage() {}
 
 func (x *DropNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[4]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -280,7 +280,7 @@ func (x *DropNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropNameRequest.ProtoReflect.Descriptor instead.
 func (*DropNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DropNameRequest) GetUsername() string {
@@ -305,7 +305,7 @@ type DropNameResponse struct {
 
 func (x *DropNameResponse) Reset() {
 	*x = DropNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[5]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +317,7 @@ func (x *DropNameResponse) String() string {
 func (*DropNameResponse) ProtoMessage() {}
 
 func (x *DropNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[5]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +330,7 @@ func (x *DropNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropNameResponse.ProtoReflect.Descriptor instead.
 func (*DropNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{5}
 }
 
 type FindNameRequest struct {
@@ -342,7 +342,7 @@ type FindNameRequest struct {
 
 func (x *FindNameRequest) Reset() {
 	*x = FindNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[6]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -354,7 +354,7 @@ func (x *FindNameRequest) String() string {
 func (*FindNameRequest) ProtoMessage() {}
 
 func (x *FindNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[6]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -367,7 +367,7 @@ func (x *FindNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNameRequest.ProtoReflect.Descriptor instead.
 func (*FindNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FindNameRequest) GetUsername() string {
@@ -388,7 +388,7 @@ type FindNameResponse struct {
 
 func (x *FindNameResponse) Reset() {
 	*x = FindNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[7]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -400,7 +400,7 @@ func (x *FindNameResponse) String() string {
 func (*FindNameResponse) ProtoMessage() {}
 
 func (x *FindNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[7]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -413,7 +413,7 @@ func (x *FindNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNameResponse.ProtoReflect.Descriptor instead.
 func (*FindNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FindNameResponse) GetUserId() string {
@@ -440,7 +440,7 @@ type CheckChatNameRequest struct {
 
 func (x *CheckChatNameRequest) Reset() {
 	*x = CheckChatNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -452,7 +452,7 @@ func (x *CheckChatNameRequest) String() string {
 func (*CheckChatNameRequest) ProtoMessage() {}
 
 func (x *CheckChatNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -465,7 +465,7 @@ func (x *CheckChatNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckChatNameRequest.ProtoReflect.Descriptor instead.
 func (*CheckChatNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CheckChatNameRequest) GetUsername() string {
@@ -490,7 +490,7 @@ type CheckChatNameResponse struct {
 
 func (x *CheckChatNameResponse) Reset() {
 	*x = CheckChatNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -502,7 +502,7 @@ func (x *CheckChatNameResponse) String() string {
 func (*CheckChatNameResponse) ProtoMessage() {}
 
 func (x *CheckChatNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -515,7 +515,7 @@ func (x *CheckChatNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckChatNameResponse.ProtoReflect.Descriptor instead.
 func (*CheckChatNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{9}
 }
 
 type ClaimChatNameRequest struct {
@@ -529,7 +529,7 @@ type ClaimChatNameRequest struct {
 
 func (x *ClaimChatNameRequest) Reset() {
 	*x = ClaimChatNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -541,7 +541,7 @@ func (x *ClaimChatNameRequest) String() string {
 func (*ClaimChatNameRequest) ProtoMessage() {}
 
 func (x *ClaimChatNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -554,7 +554,7 @@ func (x *ClaimChatNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimChatNameRequest.ProtoReflect.Descriptor instead.
 func (*ClaimChatNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ClaimChatNameRequest) GetUsername() string {
@@ -586,7 +586,7 @@ type ClaimChatNameResponse struct {
 
 func (x *ClaimChatNameResponse) Reset() {
 	*x = ClaimChatNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +598,7 @@ func (x *ClaimChatNameResponse) String() string {
 func (*ClaimChatNameResponse) ProtoMessage() {}
 
 func (x *ClaimChatNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +611,7 @@ func (x *ClaimChatNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimChatNameResponse.ProtoReflect.Descriptor instead.
 func (*ClaimChatNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{11}
 }
 
 type SignUpByNameRequest struct {
@@ -624,7 +624,7 @@ type SignUpByNameRequest struct {
 
 func (x *SignUpByNameRequest) Reset() {
 	*x = SignUpByNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -636,7 +636,7 @@ func (x *SignUpByNameRequest) String() string {
 func (*SignUpByNameRequest) ProtoMessage() {}
 
 func (x *SignUpByNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -649,7 +649,7 @@ func (x *SignUpByNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignUpByNameRequest.ProtoReflect.Descriptor instead.
 func (*SignUpByNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SignUpByNameRequest) GetUsername() string {
@@ -674,7 +674,7 @@ type SignUpByNameResponse struct {
 
 func (x *SignUpByNameResponse) Reset() {
 	*x = SignUpByNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +686,7 @@ func (x *SignUpByNameResponse) String() string {
 func (*SignUpByNameResponse) ProtoMessage() {}
 
 func (x *SignUpByNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +699,7 @@ func (x *SignUpByNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignUpByNameResponse.ProtoReflect.Descriptor instead.
 func (*SignUpByNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{13}
 }
 
 type NameClaimedRequest struct {
@@ -711,7 +711,7 @@ type NameClaimedRequest struct {
 
 func (x *NameClaimedRequest) Reset() {
 	*x = NameClaimedRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -723,7 +723,7 @@ func (x *NameClaimedRequest) String() string {
 func (*NameClaimedRequest) ProtoMessage() {}
 
 func (x *NameClaimedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -736,7 +736,7 @@ func (x *NameClaimedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameClaimedRequest.ProtoReflect.Descriptor instead.
 func (*NameClaimedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *NameClaimedRequest) GetUsername() string {
@@ -754,7 +754,7 @@ type NameClaimedResponse struct {
 
 func (x *NameClaimedResponse) Reset() {
 	*x = NameClaimedResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +766,7 @@ func (x *NameClaimedResponse) String() string {
 func (*NameClaimedResponse) ProtoMessage() {}
 
 func (x *NameClaimedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +779,7 @@ func (x *NameClaimedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameClaimedResponse.ProtoReflect.Descriptor instead.
 func (*NameClaimedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{15}
 }
 
 type ReplaceNameRequest struct {
@@ -791,7 +791,7 @@ type ReplaceNameRequest struct {
 
 func (x *ReplaceNameRequest) Reset() {
 	*x = ReplaceNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -803,7 +803,7 @@ func (x *ReplaceNameRequest) String() string {
 func (*ReplaceNameRequest) ProtoMessage() {}
 
 func (x *ReplaceNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -816,7 +816,7 @@ func (x *ReplaceNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNameRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReplaceNameRequest) GetUsername() string {
@@ -834,7 +834,7 @@ type ReplaceNameResponse struct {
 
 func (x *ReplaceNameResponse) Reset() {
 	*x = ReplaceNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[17]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -846,7 +846,7 @@ func (x *ReplaceNameResponse) String() string {
 func (*ReplaceNameResponse) ProtoMessage() {}
 
 func (x *ReplaceNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[17]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -859,7 +859,7 @@ func (x *ReplaceNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNameResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{17}
 }
 
 type NameDroppedRequest struct {
@@ -872,7 +872,7 @@ type NameDroppedRequest struct {
 
 func (x *NameDroppedRequest) Reset() {
 	*x = NameDroppedRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[18]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +884,7 @@ func (x *NameDroppedRequest) String() string {
 func (*NameDroppedRequest) ProtoMessage() {}
 
 func (x *NameDroppedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[18]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +897,7 @@ func (x *NameDroppedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameDroppedRequest.ProtoReflect.Descriptor instead.
 func (*NameDroppedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *NameDroppedRequest) GetUsername() string {
@@ -922,7 +922,7 @@ type NameDroppedResponse struct {
 
 func (x *NameDroppedResponse) Reset() {
 	*x = NameDroppedResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[19]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +934,7 @@ func (x *NameDroppedResponse) String() string {
 func (*NameDroppedResponse) ProtoMessage() {}
 
 func (x *NameDroppedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[19]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +947,7 @@ func (x *NameDroppedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameDroppedResponse.ProtoReflect.Descriptor instead.
 func (*NameDroppedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{19}
 }
 
 // ProfileChanged is sent to a user's devices when their profile or username changes. Refetch the profile
@@ -960,7 +960,7 @@ type ProfileChanged struct {
 
 func (x *ProfileChanged) Reset() {
 	*x = ProfileChanged{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[20]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -972,7 +972,7 @@ func (x *ProfileChanged) String() string {
 func (*ProfileChanged) ProtoMessage() {}
 
 func (x *ProfileChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[20]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -985,7 +985,7 @@ func (x *ProfileChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileChanged.ProtoReflect.Descriptor instead.
 func (*ProfileChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{20}
 }
 
 // A Profile holds the details that a user has entered about themselves.
@@ -1004,7 +1004,7 @@ type Profile struct {
 
 func (x *Profile) Reset() {
 	*x = Profile{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[21]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1016,7 +1016,7 @@ func (x *Profile) String() string {
 func (*Profile) ProtoMessage() {}
 
 func (x *Profile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[21]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1029,7 +1029,7 @@ func (x *Profile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Profile.ProtoReflect.Descriptor instead.
 func (*Profile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Profile) GetFirstName() string {
@@ -1094,7 +1094,7 @@ type NameOwner struct {
 
 func (x *NameOwner) Reset() {
 	*x = NameOwner{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[22]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1106,7 +1106,7 @@ func (x *NameOwner) String() string {
 func (*NameOwner) ProtoMessage() {}
 
 func (x *NameOwner) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[22]
+	mi := &file_actors_feature_users_profiles_profiles_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1119,7 +1119,7 @@ func (x *NameOwner) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameOwner.ProtoReflect.Descriptor instead.
 func (*NameOwner) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_users_profiles_profiles_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *NameOwner) GetUserId() string {
@@ -1150,11 +1150,11 @@ func (x *NameOwner) GetConversationId() uint64 {
 	return 0
 }
 
-var File_actors_feature_profiles_profiles_proto protoreflect.FileDescriptor
+var File_actors_feature_users_profiles_profiles_proto protoreflect.FileDescriptor
 
-const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
+const file_actors_feature_users_profiles_profiles_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/profiles/profiles.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\"\xe4\x02\n" +
+	",actors/feature/users/profiles/profiles.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\"\xe4\x02\n" +
 	"\x14ChangeProfileRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12(\n" +
@@ -1243,19 +1243,19 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_profiles_profiles_proto_rawDescOnce sync.Once
-	file_actors_feature_profiles_profiles_proto_rawDescData []byte
+	file_actors_feature_users_profiles_profiles_proto_rawDescOnce sync.Once
+	file_actors_feature_users_profiles_profiles_proto_rawDescData []byte
 )
 
-func file_actors_feature_profiles_profiles_proto_rawDescGZIP() []byte {
-	file_actors_feature_profiles_profiles_proto_rawDescOnce.Do(func() {
-		file_actors_feature_profiles_profiles_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_profiles_profiles_proto_rawDesc), len(file_actors_feature_profiles_profiles_proto_rawDesc)))
+func file_actors_feature_users_profiles_profiles_proto_rawDescGZIP() []byte {
+	file_actors_feature_users_profiles_profiles_proto_rawDescOnce.Do(func() {
+		file_actors_feature_users_profiles_profiles_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_users_profiles_profiles_proto_rawDesc), len(file_actors_feature_users_profiles_profiles_proto_rawDesc)))
 	})
-	return file_actors_feature_profiles_profiles_proto_rawDescData
+	return file_actors_feature_users_profiles_profiles_proto_rawDescData
 }
 
-var file_actors_feature_profiles_profiles_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
-var file_actors_feature_profiles_profiles_proto_goTypes = []any{
+var file_actors_feature_users_profiles_profiles_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_actors_feature_users_profiles_profiles_proto_goTypes = []any{
 	(*ChangeProfileRequest)(nil),  // 0: kith.v1.ChangeProfileRequest
 	(*ChangeProfileResponse)(nil), // 1: kith.v1.ChangeProfileResponse
 	(*ClaimNameRequest)(nil),      // 2: kith.v1.ClaimNameRequest
@@ -1281,7 +1281,7 @@ var file_actors_feature_profiles_profiles_proto_goTypes = []any{
 	(*NameOwner)(nil),             // 22: kith.v1.NameOwner
 	(*Credential)(nil),            // 23: kith.v1.Credential
 }
-var file_actors_feature_profiles_profiles_proto_depIdxs = []int32{
+var file_actors_feature_users_profiles_profiles_proto_depIdxs = []int32{
 	23, // 0: kith.v1.SignUpByNameRequest.password:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Profiles.Change:input_type -> kith.v1.ChangeProfileRequest
 	2,  // 2: kith.v1.Profiles.ClaimName:input_type -> kith.v1.ClaimNameRequest
@@ -1310,29 +1310,29 @@ var file_actors_feature_profiles_profiles_proto_depIdxs = []int32{
 	0,  // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_profiles_profiles_proto_init() }
-func file_actors_feature_profiles_profiles_proto_init() {
-	if File_actors_feature_profiles_profiles_proto != nil {
+func init() { file_actors_feature_users_profiles_profiles_proto_init() }
+func file_actors_feature_users_profiles_profiles_proto_init() {
+	if File_actors_feature_users_profiles_profiles_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
 	file_actors_user_security_proto_init()
-	file_actors_feature_profiles_profiles_proto_msgTypes[0].OneofWrappers = []any{}
+	file_actors_feature_users_profiles_profiles_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_profiles_profiles_proto_rawDesc), len(file_actors_feature_profiles_profiles_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_users_profiles_profiles_proto_rawDesc), len(file_actors_feature_users_profiles_profiles_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_profiles_profiles_proto_goTypes,
-		DependencyIndexes: file_actors_feature_profiles_profiles_proto_depIdxs,
-		MessageInfos:      file_actors_feature_profiles_profiles_proto_msgTypes,
+		GoTypes:           file_actors_feature_users_profiles_profiles_proto_goTypes,
+		DependencyIndexes: file_actors_feature_users_profiles_profiles_proto_depIdxs,
+		MessageInfos:      file_actors_feature_users_profiles_profiles_proto_msgTypes,
 	}.Build()
-	File_actors_feature_profiles_profiles_proto = out.File
-	file_actors_feature_profiles_profiles_proto_goTypes = nil
-	file_actors_feature_profiles_profiles_proto_depIdxs = nil
+	File_actors_feature_users_profiles_profiles_proto = out.File
+	file_actors_feature_users_profiles_profiles_proto_goTypes = nil
+	file_actors_feature_users_profiles_profiles_proto_depIdxs = nil
 }

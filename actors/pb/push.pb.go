@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/push/push.proto
+// source: actors/feature/messaging/push/push.proto
 
 package pb
 
@@ -60,11 +60,11 @@ func (x PushAddress_Provider) String() string {
 }
 
 func (PushAddress_Provider) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_push_push_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_messaging_push_push_proto_enumTypes[0].Descriptor()
 }
 
 func (PushAddress_Provider) Type() protoreflect.EnumType {
-	return &file_actors_feature_push_push_proto_enumTypes[0]
+	return &file_actors_feature_messaging_push_push_proto_enumTypes[0]
 }
 
 func (x PushAddress_Provider) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x PushAddress_Provider) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PushAddress_Provider.Descriptor instead.
 func (PushAddress_Provider) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{1, 0}
 }
 
 type RecordPushResultRequest_Outcome int32
@@ -118,11 +118,11 @@ func (x RecordPushResultRequest_Outcome) String() string {
 }
 
 func (RecordPushResultRequest_Outcome) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_push_push_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_messaging_push_push_proto_enumTypes[1].Descriptor()
 }
 
 func (RecordPushResultRequest_Outcome) Type() protoreflect.EnumType {
-	return &file_actors_feature_push_push_proto_enumTypes[1]
+	return &file_actors_feature_messaging_push_push_proto_enumTypes[1]
 }
 
 func (x RecordPushResultRequest_Outcome) Number() protoreflect.EnumNumber {
@@ -131,7 +131,7 @@ func (x RecordPushResultRequest_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RecordPushResultRequest_Outcome.Descriptor instead.
 func (RecordPushResultRequest_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{30, 0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{30, 0}
 }
 
 type PushSettings_Preview int32
@@ -167,11 +167,11 @@ func (x PushSettings_Preview) String() string {
 }
 
 func (PushSettings_Preview) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_push_push_proto_enumTypes[2].Descriptor()
+	return file_actors_feature_messaging_push_push_proto_enumTypes[2].Descriptor()
 }
 
 func (PushSettings_Preview) Type() protoreflect.EnumType {
-	return &file_actors_feature_push_push_proto_enumTypes[2]
+	return &file_actors_feature_messaging_push_push_proto_enumTypes[2]
 }
 
 func (x PushSettings_Preview) Number() protoreflect.EnumNumber {
@@ -180,7 +180,7 @@ func (x PushSettings_Preview) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PushSettings_Preview.Descriptor instead.
 func (PushSettings_Preview) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{46, 0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{46, 0}
 }
 
 type PushNotice_SecurityAlert int32
@@ -249,11 +249,11 @@ func (x PushNotice_SecurityAlert) String() string {
 }
 
 func (PushNotice_SecurityAlert) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_push_push_proto_enumTypes[3].Descriptor()
+	return file_actors_feature_messaging_push_push_proto_enumTypes[3].Descriptor()
 }
 
 func (PushNotice_SecurityAlert) Type() protoreflect.EnumType {
-	return &file_actors_feature_push_push_proto_enumTypes[3]
+	return &file_actors_feature_messaging_push_push_proto_enumTypes[3]
 }
 
 func (x PushNotice_SecurityAlert) Number() protoreflect.EnumNumber {
@@ -262,7 +262,7 @@ func (x PushNotice_SecurityAlert) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PushNotice_SecurityAlert.Descriptor instead.
 func (PushNotice_SecurityAlert) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{52, 0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{52, 0}
 }
 
 // A PushNotification is the JSON payload that a device receives. It uses these field names, encodes
@@ -311,7 +311,7 @@ type PushNotification struct {
 
 func (x *PushNotification) Reset() {
 	*x = PushNotification{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -323,7 +323,7 @@ func (x *PushNotification) String() string {
 func (*PushNotification) ProtoMessage() {}
 
 func (x *PushNotification) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -336,7 +336,7 @@ func (x *PushNotification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushNotification.ProtoReflect.Descriptor instead.
 func (*PushNotification) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *PushNotification) GetType() string {
@@ -454,7 +454,7 @@ type PushAddress struct {
 
 func (x *PushAddress) Reset() {
 	*x = PushAddress{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +466,7 @@ func (x *PushAddress) String() string {
 func (*PushAddress) ProtoMessage() {}
 
 func (x *PushAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +479,7 @@ func (x *PushAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAddress.ProtoReflect.Descriptor instead.
 func (*PushAddress) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *PushAddress) GetProvider() PushAddress_Provider {
@@ -525,7 +525,7 @@ type GetPushRequest struct {
 
 func (x *GetPushRequest) Reset() {
 	*x = GetPushRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -537,7 +537,7 @@ func (x *GetPushRequest) String() string {
 func (*GetPushRequest) ProtoMessage() {}
 
 func (x *GetPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -550,7 +550,7 @@ func (x *GetPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPushRequest.ProtoReflect.Descriptor instead.
 func (*GetPushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{2}
 }
 
 type GetPushResponse struct {
@@ -565,7 +565,7 @@ type GetPushResponse struct {
 
 func (x *GetPushResponse) Reset() {
 	*x = GetPushResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +577,7 @@ func (x *GetPushResponse) String() string {
 func (*GetPushResponse) ProtoMessage() {}
 
 func (x *GetPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +590,7 @@ func (x *GetPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPushResponse.ProtoReflect.Descriptor instead.
 func (*GetPushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetPushResponse) GetProviders() []PushAddress_Provider {
@@ -631,7 +631,7 @@ type RegisterPushRequest struct {
 
 func (x *RegisterPushRequest) Reset() {
 	*x = RegisterPushRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -643,7 +643,7 @@ func (x *RegisterPushRequest) String() string {
 func (*RegisterPushRequest) ProtoMessage() {}
 
 func (x *RegisterPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -656,7 +656,7 @@ func (x *RegisterPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterPushRequest.ProtoReflect.Descriptor instead.
 func (*RegisterPushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RegisterPushRequest) GetRequestId() string {
@@ -681,7 +681,7 @@ type RegisterPushResponse struct {
 
 func (x *RegisterPushResponse) Reset() {
 	*x = RegisterPushResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -693,7 +693,7 @@ func (x *RegisterPushResponse) String() string {
 func (*RegisterPushResponse) ProtoMessage() {}
 
 func (x *RegisterPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -706,7 +706,7 @@ func (x *RegisterPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterPushResponse.ProtoReflect.Descriptor instead.
 func (*RegisterPushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{5}
 }
 
 type UnregisterPushRequest struct {
@@ -718,7 +718,7 @@ type UnregisterPushRequest struct {
 
 func (x *UnregisterPushRequest) Reset() {
 	*x = UnregisterPushRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -730,7 +730,7 @@ func (x *UnregisterPushRequest) String() string {
 func (*UnregisterPushRequest) ProtoMessage() {}
 
 func (x *UnregisterPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -743,7 +743,7 @@ func (x *UnregisterPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterPushRequest.ProtoReflect.Descriptor instead.
 func (*UnregisterPushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *UnregisterPushRequest) GetRequestId() string {
@@ -761,7 +761,7 @@ type UnregisterPushResponse struct {
 
 func (x *UnregisterPushResponse) Reset() {
 	*x = UnregisterPushResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -773,7 +773,7 @@ func (x *UnregisterPushResponse) String() string {
 func (*UnregisterPushResponse) ProtoMessage() {}
 
 func (x *UnregisterPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -786,7 +786,7 @@ func (x *UnregisterPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterPushResponse.ProtoReflect.Descriptor instead.
 func (*UnregisterPushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{7}
 }
 
 type SetPushSettingsRequest struct {
@@ -799,7 +799,7 @@ type SetPushSettingsRequest struct {
 
 func (x *SetPushSettingsRequest) Reset() {
 	*x = SetPushSettingsRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +811,7 @@ func (x *SetPushSettingsRequest) String() string {
 func (*SetPushSettingsRequest) ProtoMessage() {}
 
 func (x *SetPushSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +824,7 @@ func (x *SetPushSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPushSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetPushSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetPushSettingsRequest) GetRequestId() string {
@@ -849,7 +849,7 @@ type SetPushSettingsResponse struct {
 
 func (x *SetPushSettingsResponse) Reset() {
 	*x = SetPushSettingsResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -861,7 +861,7 @@ func (x *SetPushSettingsResponse) String() string {
 func (*SetPushSettingsResponse) ProtoMessage() {}
 
 func (x *SetPushSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -874,7 +874,7 @@ func (x *SetPushSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPushSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetPushSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{9}
 }
 
 type SetForegroundRequest struct {
@@ -886,7 +886,7 @@ type SetForegroundRequest struct {
 
 func (x *SetForegroundRequest) Reset() {
 	*x = SetForegroundRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +898,7 @@ func (x *SetForegroundRequest) String() string {
 func (*SetForegroundRequest) ProtoMessage() {}
 
 func (x *SetForegroundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +911,7 @@ func (x *SetForegroundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForegroundRequest.ProtoReflect.Descriptor instead.
 func (*SetForegroundRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SetForegroundRequest) GetForeground() bool {
@@ -929,7 +929,7 @@ type SetForegroundResponse struct {
 
 func (x *SetForegroundResponse) Reset() {
 	*x = SetForegroundResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +941,7 @@ func (x *SetForegroundResponse) String() string {
 func (*SetForegroundResponse) ProtoMessage() {}
 
 func (x *SetForegroundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +954,7 @@ func (x *SetForegroundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForegroundResponse.ProtoReflect.Descriptor instead.
 func (*SetForegroundResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{11}
 }
 
 type SetNotifyAllRequest struct {
@@ -968,7 +968,7 @@ type SetNotifyAllRequest struct {
 
 func (x *SetNotifyAllRequest) Reset() {
 	*x = SetNotifyAllRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -980,7 +980,7 @@ func (x *SetNotifyAllRequest) String() string {
 func (*SetNotifyAllRequest) ProtoMessage() {}
 
 func (x *SetNotifyAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -993,7 +993,7 @@ func (x *SetNotifyAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNotifyAllRequest.ProtoReflect.Descriptor instead.
 func (*SetNotifyAllRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetNotifyAllRequest) GetRequestId() string {
@@ -1025,7 +1025,7 @@ type SetNotifyAllResponse struct {
 
 func (x *SetNotifyAllResponse) Reset() {
 	*x = SetNotifyAllResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1037,7 +1037,7 @@ func (x *SetNotifyAllResponse) String() string {
 func (*SetNotifyAllResponse) ProtoMessage() {}
 
 func (x *SetNotifyAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1050,7 +1050,7 @@ func (x *SetNotifyAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNotifyAllResponse.ProtoReflect.Descriptor instead.
 func (*SetNotifyAllResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{13}
 }
 
 type GetNotifyAllRequest struct {
@@ -1062,7 +1062,7 @@ type GetNotifyAllRequest struct {
 
 func (x *GetNotifyAllRequest) Reset() {
 	*x = GetNotifyAllRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1074,7 @@ func (x *GetNotifyAllRequest) String() string {
 func (*GetNotifyAllRequest) ProtoMessage() {}
 
 func (x *GetNotifyAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1087,7 @@ func (x *GetNotifyAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotifyAllRequest.ProtoReflect.Descriptor instead.
 func (*GetNotifyAllRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetNotifyAllRequest) GetConversationId() uint64 {
@@ -1106,7 +1106,7 @@ type GetNotifyAllResponse struct {
 
 func (x *GetNotifyAllResponse) Reset() {
 	*x = GetNotifyAllResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1118,7 @@ func (x *GetNotifyAllResponse) String() string {
 func (*GetNotifyAllResponse) ProtoMessage() {}
 
 func (x *GetNotifyAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1131,7 @@ func (x *GetNotifyAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotifyAllResponse.ProtoReflect.Descriptor instead.
 func (*GetNotifyAllResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetNotifyAllResponse) GetOn() bool {
@@ -1153,7 +1153,7 @@ type ClaimPushTokenRequest struct {
 
 func (x *ClaimPushTokenRequest) Reset() {
 	*x = ClaimPushTokenRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1165,7 +1165,7 @@ func (x *ClaimPushTokenRequest) String() string {
 func (*ClaimPushTokenRequest) ProtoMessage() {}
 
 func (x *ClaimPushTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1178,7 +1178,7 @@ func (x *ClaimPushTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimPushTokenRequest.ProtoReflect.Descriptor instead.
 func (*ClaimPushTokenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ClaimPushTokenRequest) GetUserId() string {
@@ -1210,7 +1210,7 @@ type ClaimPushTokenResponse struct {
 
 func (x *ClaimPushTokenResponse) Reset() {
 	*x = ClaimPushTokenResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1222,7 +1222,7 @@ func (x *ClaimPushTokenResponse) String() string {
 func (*ClaimPushTokenResponse) ProtoMessage() {}
 
 func (x *ClaimPushTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1235,7 +1235,7 @@ func (x *ClaimPushTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimPushTokenResponse.ProtoReflect.Descriptor instead.
 func (*ClaimPushTokenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{17}
 }
 
 type PushTokenLostRequest struct {
@@ -1248,7 +1248,7 @@ type PushTokenLostRequest struct {
 
 func (x *PushTokenLostRequest) Reset() {
 	*x = PushTokenLostRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1260,7 +1260,7 @@ func (x *PushTokenLostRequest) String() string {
 func (*PushTokenLostRequest) ProtoMessage() {}
 
 func (x *PushTokenLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1273,7 +1273,7 @@ func (x *PushTokenLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushTokenLostRequest.ProtoReflect.Descriptor instead.
 func (*PushTokenLostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PushTokenLostRequest) GetHolder() uint64 {
@@ -1298,7 +1298,7 @@ type PushTokenLostResponse struct {
 
 func (x *PushTokenLostResponse) Reset() {
 	*x = PushTokenLostResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1310,7 +1310,7 @@ func (x *PushTokenLostResponse) String() string {
 func (*PushTokenLostResponse) ProtoMessage() {}
 
 func (x *PushTokenLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1323,7 +1323,7 @@ func (x *PushTokenLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushTokenLostResponse.ProtoReflect.Descriptor instead.
 func (*PushTokenLostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{19}
 }
 
 // PushLogRange summarizes the changes in a range of a conversation's log.
@@ -1338,7 +1338,7 @@ type PushLogRange struct {
 
 func (x *PushLogRange) Reset() {
 	*x = PushLogRange{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1350,7 @@ func (x *PushLogRange) String() string {
 func (*PushLogRange) ProtoMessage() {}
 
 func (x *PushLogRange) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1363,7 @@ func (x *PushLogRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushLogRange.ProtoReflect.Descriptor instead.
 func (*PushLogRange) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PushLogRange) GetAfter() uint64 {
@@ -1398,7 +1398,7 @@ type PushReceiversRequest struct {
 
 func (x *PushReceiversRequest) Reset() {
 	*x = PushReceiversRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1410,7 @@ func (x *PushReceiversRequest) String() string {
 func (*PushReceiversRequest) ProtoMessage() {}
 
 func (x *PushReceiversRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1423,7 @@ func (x *PushReceiversRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushReceiversRequest.ProtoReflect.Descriptor instead.
 func (*PushReceiversRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PushReceiversRequest) GetConversationId() uint64 {
@@ -1457,7 +1457,7 @@ type PushReceiversResponse struct {
 
 func (x *PushReceiversResponse) Reset() {
 	*x = PushReceiversResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1469,7 @@ func (x *PushReceiversResponse) String() string {
 func (*PushReceiversResponse) ProtoMessage() {}
 
 func (x *PushReceiversResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1482,7 @@ func (x *PushReceiversResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushReceiversResponse.ProtoReflect.Descriptor instead.
 func (*PushReceiversResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PushReceiversResponse) GetUserIds() []string {
@@ -1509,7 +1509,7 @@ type EnqueuePushRequest struct {
 
 func (x *EnqueuePushRequest) Reset() {
 	*x = EnqueuePushRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1521,7 +1521,7 @@ func (x *EnqueuePushRequest) String() string {
 func (*EnqueuePushRequest) ProtoMessage() {}
 
 func (x *EnqueuePushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1534,7 +1534,7 @@ func (x *EnqueuePushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueuePushRequest.ProtoReflect.Descriptor instead.
 func (*EnqueuePushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EnqueuePushRequest) GetConversationId() uint64 {
@@ -1561,7 +1561,7 @@ type EnqueuePushResponse struct {
 
 func (x *EnqueuePushResponse) Reset() {
 	*x = EnqueuePushResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1573,7 +1573,7 @@ func (x *EnqueuePushResponse) String() string {
 func (*EnqueuePushResponse) ProtoMessage() {}
 
 func (x *EnqueuePushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1586,7 +1586,7 @@ func (x *EnqueuePushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueuePushResponse.ProtoReflect.Descriptor instead.
 func (*EnqueuePushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EnqueuePushResponse) GetDue() []*PushTarget {
@@ -1615,7 +1615,7 @@ type PushTarget struct {
 
 func (x *PushTarget) Reset() {
 	*x = PushTarget{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1627,7 +1627,7 @@ func (x *PushTarget) String() string {
 func (*PushTarget) ProtoMessage() {}
 
 func (x *PushTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1640,7 +1640,7 @@ func (x *PushTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushTarget.ProtoReflect.Descriptor instead.
 func (*PushTarget) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PushTarget) GetDeviceId() string {
@@ -1673,7 +1673,7 @@ type DuePushRequest struct {
 
 func (x *DuePushRequest) Reset() {
 	*x = DuePushRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1685,7 @@ func (x *DuePushRequest) String() string {
 func (*DuePushRequest) ProtoMessage() {}
 
 func (x *DuePushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1698,7 @@ func (x *DuePushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DuePushRequest.ProtoReflect.Descriptor instead.
 func (*DuePushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DuePushRequest) GetUser() uint64 {
@@ -1718,7 +1718,7 @@ type DuePushResponse struct {
 
 func (x *DuePushResponse) Reset() {
 	*x = DuePushResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +1730,7 @@ func (x *DuePushResponse) String() string {
 func (*DuePushResponse) ProtoMessage() {}
 
 func (x *DuePushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1743,7 @@ func (x *DuePushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DuePushResponse.ProtoReflect.Descriptor instead.
 func (*DuePushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DuePushResponse) GetUserId() string {
@@ -1770,7 +1770,7 @@ type ComposePushRequest struct {
 
 func (x *ComposePushRequest) Reset() {
 	*x = ComposePushRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1782,7 +1782,7 @@ func (x *ComposePushRequest) String() string {
 func (*ComposePushRequest) ProtoMessage() {}
 
 func (x *ComposePushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1795,7 +1795,7 @@ func (x *ComposePushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePushRequest.ProtoReflect.Descriptor instead.
 func (*ComposePushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ComposePushRequest) GetDeviceId() string {
@@ -1830,7 +1830,7 @@ type ComposePushResponse struct {
 
 func (x *ComposePushResponse) Reset() {
 	*x = ComposePushResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1842,7 +1842,7 @@ func (x *ComposePushResponse) String() string {
 func (*ComposePushResponse) ProtoMessage() {}
 
 func (x *ComposePushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1855,7 +1855,7 @@ func (x *ComposePushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePushResponse.ProtoReflect.Descriptor instead.
 func (*ComposePushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ComposePushResponse) GetNotice() *PushNotice {
@@ -1942,7 +1942,7 @@ type RecordPushResultRequest struct {
 
 func (x *RecordPushResultRequest) Reset() {
 	*x = RecordPushResultRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +1954,7 @@ func (x *RecordPushResultRequest) String() string {
 func (*RecordPushResultRequest) ProtoMessage() {}
 
 func (x *RecordPushResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +1967,7 @@ func (x *RecordPushResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPushResultRequest.ProtoReflect.Descriptor instead.
 func (*RecordPushResultRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RecordPushResultRequest) GetDeviceId() string {
@@ -2021,7 +2021,7 @@ type RecordPushResultResponse struct {
 
 func (x *RecordPushResultResponse) Reset() {
 	*x = RecordPushResultResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2033,7 @@ func (x *RecordPushResultResponse) String() string {
 func (*RecordPushResultResponse) ProtoMessage() {}
 
 func (x *RecordPushResultResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2046,7 @@ func (x *RecordPushResultResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPushResultResponse.ProtoReflect.Descriptor instead.
 func (*RecordPushResultResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RecordPushResultResponse) GetMore() bool {
@@ -2065,7 +2065,7 @@ type ReviewPushRequest struct {
 
 func (x *ReviewPushRequest) Reset() {
 	*x = ReviewPushRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2077,7 +2077,7 @@ func (x *ReviewPushRequest) String() string {
 func (*ReviewPushRequest) ProtoMessage() {}
 
 func (x *ReviewPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[32]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2090,7 +2090,7 @@ func (x *ReviewPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewPushRequest.ProtoReflect.Descriptor instead.
 func (*ReviewPushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReviewPushRequest) GetConversationId() uint64 {
@@ -2108,7 +2108,7 @@ type ReviewPushResponse struct {
 
 func (x *ReviewPushResponse) Reset() {
 	*x = ReviewPushResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2120,7 @@ func (x *ReviewPushResponse) String() string {
 func (*ReviewPushResponse) ProtoMessage() {}
 
 func (x *ReviewPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[33]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2133,7 @@ func (x *ReviewPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewPushResponse.ProtoReflect.Descriptor instead.
 func (*ReviewPushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{33}
 }
 
 type ReviewPushesRequest struct {
@@ -2145,7 +2145,7 @@ type ReviewPushesRequest struct {
 
 func (x *ReviewPushesRequest) Reset() {
 	*x = ReviewPushesRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2157,7 +2157,7 @@ func (x *ReviewPushesRequest) String() string {
 func (*ReviewPushesRequest) ProtoMessage() {}
 
 func (x *ReviewPushesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[34]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2170,7 +2170,7 @@ func (x *ReviewPushesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewPushesRequest.ProtoReflect.Descriptor instead.
 func (*ReviewPushesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReviewPushesRequest) GetAfter() uint64 {
@@ -2188,7 +2188,7 @@ type ReviewPushesResponse struct {
 
 func (x *ReviewPushesResponse) Reset() {
 	*x = ReviewPushesResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2200,7 +2200,7 @@ func (x *ReviewPushesResponse) String() string {
 func (*ReviewPushesResponse) ProtoMessage() {}
 
 func (x *ReviewPushesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[35]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2213,7 +2213,7 @@ func (x *ReviewPushesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewPushesResponse.ProtoReflect.Descriptor instead.
 func (*ReviewPushesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{35}
 }
 
 type RemindPushRequest struct {
@@ -2225,7 +2225,7 @@ type RemindPushRequest struct {
 
 func (x *RemindPushRequest) Reset() {
 	*x = RemindPushRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2237,7 @@ func (x *RemindPushRequest) String() string {
 func (*RemindPushRequest) ProtoMessage() {}
 
 func (x *RemindPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[36]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2250,7 @@ func (x *RemindPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindPushRequest.ProtoReflect.Descriptor instead.
 func (*RemindPushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RemindPushRequest) GetDeviceId() string {
@@ -2268,7 +2268,7 @@ type RemindPushResponse struct {
 
 func (x *RemindPushResponse) Reset() {
 	*x = RemindPushResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2280,7 +2280,7 @@ func (x *RemindPushResponse) String() string {
 func (*RemindPushResponse) ProtoMessage() {}
 
 func (x *RemindPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[37]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2293,7 +2293,7 @@ func (x *RemindPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindPushResponse.ProtoReflect.Descriptor instead.
 func (*RemindPushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{37}
 }
 
 type PushReachableRequest struct {
@@ -2305,7 +2305,7 @@ type PushReachableRequest struct {
 
 func (x *PushReachableRequest) Reset() {
 	*x = PushReachableRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2317,7 +2317,7 @@ func (x *PushReachableRequest) String() string {
 func (*PushReachableRequest) ProtoMessage() {}
 
 func (x *PushReachableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[38]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2330,7 +2330,7 @@ func (x *PushReachableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushReachableRequest.ProtoReflect.Descriptor instead.
 func (*PushReachableRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PushReachableRequest) GetUser() uint64 {
@@ -2349,7 +2349,7 @@ type PushReachableResponse struct {
 
 func (x *PushReachableResponse) Reset() {
 	*x = PushReachableResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +2361,7 @@ func (x *PushReachableResponse) String() string {
 func (*PushReachableResponse) ProtoMessage() {}
 
 func (x *PushReachableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[39]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +2374,7 @@ func (x *PushReachableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushReachableResponse.ProtoReflect.Descriptor instead.
 func (*PushReachableResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PushReachableResponse) GetUserId() string {
@@ -2396,7 +2396,7 @@ type PushPeekRequest struct {
 
 func (x *PushPeekRequest) Reset() {
 	*x = PushPeekRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2408,7 +2408,7 @@ func (x *PushPeekRequest) String() string {
 func (*PushPeekRequest) ProtoMessage() {}
 
 func (x *PushPeekRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[40]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2421,7 +2421,7 @@ func (x *PushPeekRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushPeekRequest.ProtoReflect.Descriptor instead.
 func (*PushPeekRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PushPeekRequest) GetConversationId() uint64 {
@@ -2475,7 +2475,7 @@ type PushPeekResponse struct {
 
 func (x *PushPeekResponse) Reset() {
 	*x = PushPeekResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2487,7 @@ func (x *PushPeekResponse) String() string {
 func (*PushPeekResponse) ProtoMessage() {}
 
 func (x *PushPeekResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[41]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2500,7 @@ func (x *PushPeekResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushPeekResponse.ProtoReflect.Descriptor instead.
 func (*PushPeekResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PushPeekResponse) GetType() Conversation_Type {
@@ -2590,7 +2590,7 @@ type PushChanged struct {
 
 func (x *PushChanged) Reset() {
 	*x = PushChanged{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2602,7 +2602,7 @@ func (x *PushChanged) String() string {
 func (*PushChanged) ProtoMessage() {}
 
 func (x *PushChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[42]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2615,7 +2615,7 @@ func (x *PushChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushChanged.ProtoReflect.Descriptor instead.
 func (*PushChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{42}
 }
 
 // PushRegistered is sent to the user's devices when one of them registers or renews a push token.
@@ -2628,7 +2628,7 @@ type PushRegistered struct {
 
 func (x *PushRegistered) Reset() {
 	*x = PushRegistered{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2640,7 +2640,7 @@ func (x *PushRegistered) String() string {
 func (*PushRegistered) ProtoMessage() {}
 
 func (x *PushRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[43]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2653,7 +2653,7 @@ func (x *PushRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRegistered.ProtoReflect.Descriptor instead.
 func (*PushRegistered) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PushRegistered) GetDeviceId() string {
@@ -2672,7 +2672,7 @@ type PushDue struct {
 
 func (x *PushDue) Reset() {
 	*x = PushDue{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2684,7 +2684,7 @@ func (x *PushDue) String() string {
 func (*PushDue) ProtoMessage() {}
 
 func (x *PushDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[44]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2697,7 +2697,7 @@ func (x *PushDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushDue.ProtoReflect.Descriptor instead.
 func (*PushDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{44}
 }
 
 // PushGivenUp is emitted when the server drops an undelivered notification. Clients can ignore it.
@@ -2709,7 +2709,7 @@ type PushGivenUp struct {
 
 func (x *PushGivenUp) Reset() {
 	*x = PushGivenUp{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2721,7 @@ func (x *PushGivenUp) String() string {
 func (*PushGivenUp) ProtoMessage() {}
 
 func (x *PushGivenUp) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[45]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2734,7 @@ func (x *PushGivenUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushGivenUp.ProtoReflect.Descriptor instead.
 func (*PushGivenUp) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{45}
 }
 
 // PushSettings are a user's notification preferences. The zero values are the defaults. Message requests
@@ -2761,7 +2761,7 @@ type PushSettings struct {
 
 func (x *PushSettings) Reset() {
 	*x = PushSettings{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2773,7 +2773,7 @@ func (x *PushSettings) String() string {
 func (*PushSettings) ProtoMessage() {}
 
 func (x *PushSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[46]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2786,7 +2786,7 @@ func (x *PushSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushSettings.ProtoReflect.Descriptor instead.
 func (*PushSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PushSettings) GetOff() bool {
@@ -2867,7 +2867,7 @@ type PushToken struct {
 
 func (x *PushToken) Reset() {
 	*x = PushToken{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2879,7 +2879,7 @@ func (x *PushToken) String() string {
 func (*PushToken) ProtoMessage() {}
 
 func (x *PushToken) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[47]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2892,7 +2892,7 @@ func (x *PushToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushToken.ProtoReflect.Descriptor instead.
 func (*PushToken) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PushToken) GetProvider() PushAddress_Provider {
@@ -2941,7 +2941,7 @@ type PushForeground struct {
 
 func (x *PushForeground) Reset() {
 	*x = PushForeground{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2953,7 +2953,7 @@ func (x *PushForeground) String() string {
 func (*PushForeground) ProtoMessage() {}
 
 func (x *PushForeground) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[48]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2966,7 +2966,7 @@ func (x *PushForeground) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushForeground.ProtoReflect.Descriptor instead.
 func (*PushForeground) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PushForeground) GetDevice() string {
@@ -2996,7 +2996,7 @@ type PushHolder struct {
 
 func (x *PushHolder) Reset() {
 	*x = PushHolder{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3008,7 @@ func (x *PushHolder) String() string {
 func (*PushHolder) ProtoMessage() {}
 
 func (x *PushHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[49]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3021,7 @@ func (x *PushHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushHolder.ProtoReflect.Descriptor instead.
 func (*PushHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PushHolder) GetUserId() string {
@@ -3054,7 +3054,7 @@ type PushNotifyAll struct {
 
 func (x *PushNotifyAll) Reset() {
 	*x = PushNotifyAll{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3066,7 +3066,7 @@ func (x *PushNotifyAll) String() string {
 func (*PushNotifyAll) ProtoMessage() {}
 
 func (x *PushNotifyAll) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[50]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3079,7 +3079,7 @@ func (x *PushNotifyAll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushNotifyAll.ProtoReflect.Descriptor instead.
 func (*PushNotifyAll) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{50}
 }
 
 // A PushQueue tracks a device's displayed and pending notifications. It stores no text; the text is read
@@ -3099,7 +3099,7 @@ type PushQueue struct {
 
 func (x *PushQueue) Reset() {
 	*x = PushQueue{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3111,7 @@ func (x *PushQueue) String() string {
 func (*PushQueue) ProtoMessage() {}
 
 func (x *PushQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[51]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3124,7 @@ func (x *PushQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushQueue.ProtoReflect.Descriptor instead.
 func (*PushQueue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PushQueue) GetNotices() []*PushNotice {
@@ -3204,7 +3204,7 @@ type PushNotice struct {
 
 func (x *PushNotice) Reset() {
 	*x = PushNotice{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3216,7 +3216,7 @@ func (x *PushNotice) String() string {
 func (*PushNotice) ProtoMessage() {}
 
 func (x *PushNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[52]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3229,7 +3229,7 @@ func (x *PushNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushNotice.ProtoReflect.Descriptor instead.
 func (*PushNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PushNotice) GetConversationId() uint64 {
@@ -3371,7 +3371,7 @@ type PushRing struct {
 
 func (x *PushRing) Reset() {
 	*x = PushRing{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3383,7 +3383,7 @@ func (x *PushRing) String() string {
 func (*PushRing) ProtoMessage() {}
 
 func (x *PushRing) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[53]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3396,7 +3396,7 @@ func (x *PushRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRing.ProtoReflect.Descriptor instead.
 func (*PushRing) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PushRing) GetCallId() uint64 {
@@ -3439,7 +3439,7 @@ type PushRetracted struct {
 
 func (x *PushRetracted) Reset() {
 	*x = PushRetracted{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3451,7 +3451,7 @@ func (x *PushRetracted) String() string {
 func (*PushRetracted) ProtoMessage() {}
 
 func (x *PushRetracted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[54]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3464,7 +3464,7 @@ func (x *PushRetracted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRetracted.ProtoReflect.Descriptor instead.
 func (*PushRetracted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PushRetracted) GetMembers() []uint32 {
@@ -3498,7 +3498,7 @@ type PushPeekResponse_Message struct {
 
 func (x *PushPeekResponse_Message) Reset() {
 	*x = PushPeekResponse_Message{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3510,7 +3510,7 @@ func (x *PushPeekResponse_Message) String() string {
 func (*PushPeekResponse_Message) ProtoMessage() {}
 
 func (x *PushPeekResponse_Message) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[55]
+	mi := &file_actors_feature_messaging_push_push_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3523,7 +3523,7 @@ func (x *PushPeekResponse_Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushPeekResponse_Message.ProtoReflect.Descriptor instead.
 func (*PushPeekResponse_Message) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{41, 0}
+	return file_actors_feature_messaging_push_push_proto_rawDescGZIP(), []int{41, 0}
 }
 
 func (x *PushPeekResponse_Message) GetSeq() uint64 {
@@ -3589,11 +3589,11 @@ func (x *PushPeekResponse_Message) GetSilent() bool {
 	return false
 }
 
-var File_actors_feature_push_push_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_push_push_proto protoreflect.FileDescriptor
 
-const file_actors_feature_push_push_proto_rawDesc = "" +
+const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/notices/notices.proto\x1a\x17actors/pb/options.proto\"\xe2\x02\n" +
+	"(actors/feature/messaging/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a.actors/feature/community/notices/notices.proto\x1a\x17actors/pb/options.proto\"\xe2\x02\n" +
 	"\x10PushNotification\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12'\n" +
@@ -3899,20 +3899,20 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\fmuted people\x12 muted notifications about people\x1a;отключённые уведомления о людях\"\x1b已关闭的联系人通知Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_push_push_proto_rawDescOnce sync.Once
-	file_actors_feature_push_push_proto_rawDescData []byte
+	file_actors_feature_messaging_push_push_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_push_push_proto_rawDescData []byte
 )
 
-func file_actors_feature_push_push_proto_rawDescGZIP() []byte {
-	file_actors_feature_push_push_proto_rawDescOnce.Do(func() {
-		file_actors_feature_push_push_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_push_push_proto_rawDesc), len(file_actors_feature_push_push_proto_rawDesc)))
+func file_actors_feature_messaging_push_push_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_push_push_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_push_push_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_push_push_proto_rawDesc), len(file_actors_feature_messaging_push_push_proto_rawDesc)))
 	})
-	return file_actors_feature_push_push_proto_rawDescData
+	return file_actors_feature_messaging_push_push_proto_rawDescData
 }
 
-var file_actors_feature_push_push_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
-var file_actors_feature_push_push_proto_goTypes = []any{
+var file_actors_feature_messaging_push_push_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_actors_feature_messaging_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_actors_feature_messaging_push_push_proto_goTypes = []any{
 	(PushAddress_Provider)(0),            // 0: kith.v1.PushAddress.Provider
 	(RecordPushResultRequest_Outcome)(0), // 1: kith.v1.RecordPushResultRequest.Outcome
 	(PushSettings_Preview)(0),            // 2: kith.v1.PushSettings.Preview
@@ -3976,7 +3976,7 @@ var file_actors_feature_push_push_proto_goTypes = []any{
 	(Conversation_Type)(0),               // 60: kith.v1.Conversation.Type
 	(PersonNotice_Kind)(0),               // 61: kith.v1.PersonNotice.Kind
 }
-var file_actors_feature_push_push_proto_depIdxs = []int32{
+var file_actors_feature_messaging_push_push_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
 	0,  // 1: kith.v1.GetPushResponse.providers:type_name -> kith.v1.PushAddress.Provider
 	50, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
@@ -4051,30 +4051,30 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	0,  // [0:29] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_push_push_proto_init() }
-func file_actors_feature_push_push_proto_init() {
-	if File_actors_feature_push_push_proto != nil {
+func init() { file_actors_feature_messaging_push_push_proto_init() }
+func file_actors_feature_messaging_push_push_proto_init() {
+	if File_actors_feature_messaging_push_push_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_notices_notices_proto_init()
+	file_actors_feature_community_notices_notices_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_push_push_proto_rawDesc), len(file_actors_feature_push_push_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_push_push_proto_rawDesc), len(file_actors_feature_messaging_push_push_proto_rawDesc)),
 			NumEnums:      4,
 			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_push_push_proto_goTypes,
-		DependencyIndexes: file_actors_feature_push_push_proto_depIdxs,
-		EnumInfos:         file_actors_feature_push_push_proto_enumTypes,
-		MessageInfos:      file_actors_feature_push_push_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_push_push_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_push_push_proto_depIdxs,
+		EnumInfos:         file_actors_feature_messaging_push_push_proto_enumTypes,
+		MessageInfos:      file_actors_feature_messaging_push_push_proto_msgTypes,
 	}.Build()
-	File_actors_feature_push_push_proto = out.File
-	file_actors_feature_push_push_proto_goTypes = nil
-	file_actors_feature_push_push_proto_depIdxs = nil
+	File_actors_feature_messaging_push_push_proto = out.File
+	file_actors_feature_messaging_push_push_proto_goTypes = nil
+	file_actors_feature_messaging_push_push_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/reactions/reactions.proto
+// source: actors/feature/messaging/reactions/reactions.proto
 
 package pb
 
@@ -36,7 +36,7 @@ type ReactRequest struct {
 
 func (x *ReactRequest) Reset() {
 	*x = ReactRequest{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -48,7 +48,7 @@ func (x *ReactRequest) String() string {
 func (*ReactRequest) ProtoMessage() {}
 
 func (x *ReactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -61,7 +61,7 @@ func (x *ReactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReactRequest.ProtoReflect.Descriptor instead.
 func (*ReactRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ReactRequest) GetConversationId() uint64 {
@@ -101,7 +101,7 @@ type ReactResponse struct {
 
 func (x *ReactResponse) Reset() {
 	*x = ReactResponse{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -113,7 +113,7 @@ func (x *ReactResponse) String() string {
 func (*ReactResponse) ProtoMessage() {}
 
 func (x *ReactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -126,7 +126,7 @@ func (x *ReactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReactResponse.ProtoReflect.Descriptor instead.
 func (*ReactResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ReactResponse) GetSeq() uint64 {
@@ -146,7 +146,7 @@ type ListReactionsRequest struct {
 
 func (x *ListReactionsRequest) Reset() {
 	*x = ListReactionsRequest{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -158,7 +158,7 @@ func (x *ListReactionsRequest) String() string {
 func (*ListReactionsRequest) ProtoMessage() {}
 
 func (x *ListReactionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -171,7 +171,7 @@ func (x *ListReactionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReactionsRequest.ProtoReflect.Descriptor instead.
 func (*ListReactionsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ListReactionsRequest) GetConversationId() uint64 {
@@ -199,7 +199,7 @@ type ListReactionsResponse struct {
 
 func (x *ListReactionsResponse) Reset() {
 	*x = ListReactionsResponse{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -211,7 +211,7 @@ func (x *ListReactionsResponse) String() string {
 func (*ListReactionsResponse) ProtoMessage() {}
 
 func (x *ListReactionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -224,7 +224,7 @@ func (x *ListReactionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReactionsResponse.ProtoReflect.Descriptor instead.
 func (*ListReactionsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListReactionsResponse) GetMessages() []*MessageReactions {
@@ -245,7 +245,7 @@ type MessageReactions struct {
 
 func (x *MessageReactions) Reset() {
 	*x = MessageReactions{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -257,7 +257,7 @@ func (x *MessageReactions) String() string {
 func (*MessageReactions) ProtoMessage() {}
 
 func (x *MessageReactions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -270,7 +270,7 @@ func (x *MessageReactions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageReactions.ProtoReflect.Descriptor instead.
 func (*MessageReactions) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *MessageReactions) GetSeq() uint64 {
@@ -307,7 +307,7 @@ type ReactionCount struct {
 
 func (x *ReactionCount) Reset() {
 	*x = ReactionCount{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -319,7 +319,7 @@ func (x *ReactionCount) String() string {
 func (*ReactionCount) ProtoMessage() {}
 
 func (x *ReactionCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -332,7 +332,7 @@ func (x *ReactionCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReactionCount.ProtoReflect.Descriptor instead.
 func (*ReactionCount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReactionCount) GetEmoji() string {
@@ -370,7 +370,7 @@ type ReactionActorsRequest struct {
 
 func (x *ReactionActorsRequest) Reset() {
 	*x = ReactionActorsRequest{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +382,7 @@ func (x *ReactionActorsRequest) String() string {
 func (*ReactionActorsRequest) ProtoMessage() {}
 
 func (x *ReactionActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +395,7 @@ func (x *ReactionActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReactionActorsRequest.ProtoReflect.Descriptor instead.
 func (*ReactionActorsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReactionActorsRequest) GetConversationId() uint64 {
@@ -443,7 +443,7 @@ type ReactionActorsResponse struct {
 
 func (x *ReactionActorsResponse) Reset() {
 	*x = ReactionActorsResponse{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -455,7 +455,7 @@ func (x *ReactionActorsResponse) String() string {
 func (*ReactionActorsResponse) ProtoMessage() {}
 
 func (x *ReactionActorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -468,7 +468,7 @@ func (x *ReactionActorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReactionActorsResponse.ProtoReflect.Descriptor instead.
 func (*ReactionActorsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReactionActorsResponse) GetActors() []*ReactionActor {
@@ -496,7 +496,7 @@ type ReactionActor struct {
 
 func (x *ReactionActor) Reset() {
 	*x = ReactionActor{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -508,7 +508,7 @@ func (x *ReactionActor) String() string {
 func (*ReactionActor) ProtoMessage() {}
 
 func (x *ReactionActor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -521,7 +521,7 @@ func (x *ReactionActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReactionActor.ProtoReflect.Descriptor instead.
 func (*ReactionActor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReactionActor) GetUserId() string {
@@ -556,7 +556,7 @@ type Reacted struct {
 
 func (x *Reacted) Reset() {
 	*x = Reacted{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -568,7 +568,7 @@ func (x *Reacted) String() string {
 func (*Reacted) ProtoMessage() {}
 
 func (x *Reacted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -581,7 +581,7 @@ func (x *Reacted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reacted.ProtoReflect.Descriptor instead.
 func (*Reacted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Reacted) GetSeq() uint64 {
@@ -603,7 +603,7 @@ type ReactionCountsChanged struct {
 
 func (x *ReactionCountsChanged) Reset() {
 	*x = ReactionCountsChanged{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -615,7 +615,7 @@ func (x *ReactionCountsChanged) String() string {
 func (*ReactionCountsChanged) ProtoMessage() {}
 
 func (x *ReactionCountsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -628,7 +628,7 @@ func (x *ReactionCountsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReactionCountsChanged.ProtoReflect.Descriptor instead.
 func (*ReactionCountsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReactionCountsChanged) GetSeq() uint64 {
@@ -657,7 +657,7 @@ type Reaction struct {
 
 func (x *Reaction) Reset() {
 	*x = Reaction{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +669,7 @@ func (x *Reaction) String() string {
 func (*Reaction) ProtoMessage() {}
 
 func (x *Reaction) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +682,7 @@ func (x *Reaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reaction.ProtoReflect.Descriptor instead.
 func (*Reaction) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Reaction) GetEmoji() []string {
@@ -717,7 +717,7 @@ type ReactionCounts struct {
 
 func (x *ReactionCounts) Reset() {
 	*x = ReactionCounts{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +729,7 @@ func (x *ReactionCounts) String() string {
 func (*ReactionCounts) ProtoMessage() {}
 
 func (x *ReactionCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +742,7 @@ func (x *ReactionCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReactionCounts.ProtoReflect.Descriptor instead.
 func (*ReactionCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReactionCounts) GetEmoji() []*EmojiTally {
@@ -770,7 +770,7 @@ type EmojiTally struct {
 
 func (x *EmojiTally) Reset() {
 	*x = EmojiTally{}
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +782,7 @@ func (x *EmojiTally) String() string {
 func (*EmojiTally) ProtoMessage() {}
 
 func (x *EmojiTally) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_reactions_reactions_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +795,7 @@ func (x *EmojiTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmojiTally.ProtoReflect.Descriptor instead.
 func (*EmojiTally) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *EmojiTally) GetEmoji() string {
@@ -819,11 +819,11 @@ func (x *EmojiTally) GetFirst() []uint32 {
 	return nil
 }
 
-var File_actors_feature_reactions_reactions_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_reactions_reactions_proto protoreflect.FileDescriptor
 
-const file_actors_feature_reactions_reactions_proto_rawDesc = "" +
+const file_actors_feature_messaging_reactions_reactions_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/reactions/reactions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x84\x01\n" +
+	"2actors/feature/messaging/reactions/reactions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x84\x01\n" +
 	"\fReactRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -883,19 +883,19 @@ const file_actors_feature_reactions_reactions_proto_rawDesc = "" +
 	"\x06Actors\x12\x1e.kith.v1.ReactionActorsRequest\x1a\x1f.kith.v1.ReactionActorsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_reactions_reactions_proto_rawDescOnce sync.Once
-	file_actors_feature_reactions_reactions_proto_rawDescData []byte
+	file_actors_feature_messaging_reactions_reactions_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_reactions_reactions_proto_rawDescData []byte
 )
 
-func file_actors_feature_reactions_reactions_proto_rawDescGZIP() []byte {
-	file_actors_feature_reactions_reactions_proto_rawDescOnce.Do(func() {
-		file_actors_feature_reactions_reactions_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_reactions_reactions_proto_rawDesc), len(file_actors_feature_reactions_reactions_proto_rawDesc)))
+func file_actors_feature_messaging_reactions_reactions_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_reactions_reactions_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_reactions_reactions_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_reactions_reactions_proto_rawDesc), len(file_actors_feature_messaging_reactions_reactions_proto_rawDesc)))
 	})
-	return file_actors_feature_reactions_reactions_proto_rawDescData
+	return file_actors_feature_messaging_reactions_reactions_proto_rawDescData
 }
 
-var file_actors_feature_reactions_reactions_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
-var file_actors_feature_reactions_reactions_proto_goTypes = []any{
+var file_actors_feature_messaging_reactions_reactions_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_actors_feature_messaging_reactions_reactions_proto_goTypes = []any{
 	(*ReactRequest)(nil),           // 0: kith.v1.ReactRequest
 	(*ReactResponse)(nil),          // 1: kith.v1.ReactResponse
 	(*ListReactionsRequest)(nil),   // 2: kith.v1.ListReactionsRequest
@@ -911,7 +911,7 @@ var file_actors_feature_reactions_reactions_proto_goTypes = []any{
 	(*ReactionCounts)(nil),         // 12: kith.v1.ReactionCounts
 	(*EmojiTally)(nil),             // 13: kith.v1.EmojiTally
 }
-var file_actors_feature_reactions_reactions_proto_depIdxs = []int32{
+var file_actors_feature_messaging_reactions_reactions_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListReactionsResponse.messages:type_name -> kith.v1.MessageReactions
 	5,  // 1: kith.v1.MessageReactions.counts:type_name -> kith.v1.ReactionCount
 	8,  // 2: kith.v1.ReactionActorsResponse.actors:type_name -> kith.v1.ReactionActor
@@ -930,9 +930,9 @@ var file_actors_feature_reactions_reactions_proto_depIdxs = []int32{
 	0,  // [0:5] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_reactions_reactions_proto_init() }
-func file_actors_feature_reactions_reactions_proto_init() {
-	if File_actors_feature_reactions_reactions_proto != nil {
+func init() { file_actors_feature_messaging_reactions_reactions_proto_init() }
+func file_actors_feature_messaging_reactions_reactions_proto_init() {
+	if File_actors_feature_messaging_reactions_reactions_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -940,17 +940,17 @@ func file_actors_feature_reactions_reactions_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_reactions_reactions_proto_rawDesc), len(file_actors_feature_reactions_reactions_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_reactions_reactions_proto_rawDesc), len(file_actors_feature_messaging_reactions_reactions_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_reactions_reactions_proto_goTypes,
-		DependencyIndexes: file_actors_feature_reactions_reactions_proto_depIdxs,
-		MessageInfos:      file_actors_feature_reactions_reactions_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_reactions_reactions_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_reactions_reactions_proto_depIdxs,
+		MessageInfos:      file_actors_feature_messaging_reactions_reactions_proto_msgTypes,
 	}.Build()
-	File_actors_feature_reactions_reactions_proto = out.File
-	file_actors_feature_reactions_reactions_proto_goTypes = nil
-	file_actors_feature_reactions_reactions_proto_depIdxs = nil
+	File_actors_feature_messaging_reactions_reactions_proto = out.File
+	file_actors_feature_messaging_reactions_reactions_proto_goTypes = nil
+	file_actors_feature_messaging_reactions_reactions_proto_depIdxs = nil
 }

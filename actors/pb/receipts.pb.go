@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/receipts/receipts.proto
+// source: actors/feature/messaging/receipts/receipts.proto
 
 package pb
 
@@ -34,7 +34,7 @@ type MarkReadRequest struct {
 
 func (x *MarkReadRequest) Reset() {
 	*x = MarkReadRequest{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -46,7 +46,7 @@ func (x *MarkReadRequest) String() string {
 func (*MarkReadRequest) ProtoMessage() {}
 
 func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -59,7 +59,7 @@ func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadRequest.ProtoReflect.Descriptor instead.
 func (*MarkReadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *MarkReadRequest) GetConversationId() uint64 {
@@ -96,7 +96,7 @@ type MarkReadResponse struct {
 
 func (x *MarkReadResponse) Reset() {
 	*x = MarkReadResponse{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -108,7 +108,7 @@ func (x *MarkReadResponse) String() string {
 func (*MarkReadResponse) ProtoMessage() {}
 
 func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -121,7 +121,7 @@ func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadResponse.ProtoReflect.Descriptor instead.
 func (*MarkReadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *MarkReadResponse) GetSeq() uint64 {
@@ -158,7 +158,7 @@ type MarkDeliveredRequest struct {
 
 func (x *MarkDeliveredRequest) Reset() {
 	*x = MarkDeliveredRequest{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -170,7 +170,7 @@ func (x *MarkDeliveredRequest) String() string {
 func (*MarkDeliveredRequest) ProtoMessage() {}
 
 func (x *MarkDeliveredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -183,7 +183,7 @@ func (x *MarkDeliveredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkDeliveredRequest.ProtoReflect.Descriptor instead.
 func (*MarkDeliveredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *MarkDeliveredRequest) GetConversationId() uint64 {
@@ -216,7 +216,7 @@ type MarkDeliveredResponse struct {
 
 func (x *MarkDeliveredResponse) Reset() {
 	*x = MarkDeliveredResponse{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -228,7 +228,7 @@ func (x *MarkDeliveredResponse) String() string {
 func (*MarkDeliveredResponse) ProtoMessage() {}
 
 func (x *MarkDeliveredResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -241,7 +241,7 @@ func (x *MarkDeliveredResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkDeliveredResponse.ProtoReflect.Descriptor instead.
 func (*MarkDeliveredResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MarkDeliveredResponse) GetSeq() uint64 {
@@ -261,7 +261,7 @@ type ReadersRequest struct {
 
 func (x *ReadersRequest) Reset() {
 	*x = ReadersRequest{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -273,7 +273,7 @@ func (x *ReadersRequest) String() string {
 func (*ReadersRequest) ProtoMessage() {}
 
 func (x *ReadersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -286,7 +286,7 @@ func (x *ReadersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadersRequest.ProtoReflect.Descriptor instead.
 func (*ReadersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReadersRequest) GetConversationId() uint64 {
@@ -315,7 +315,7 @@ type ReadersResponse struct {
 
 func (x *ReadersResponse) Reset() {
 	*x = ReadersResponse{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -327,7 +327,7 @@ func (x *ReadersResponse) String() string {
 func (*ReadersResponse) ProtoMessage() {}
 
 func (x *ReadersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -340,7 +340,7 @@ func (x *ReadersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadersResponse.ProtoReflect.Descriptor instead.
 func (*ReadersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReadersResponse) GetRead() []string {
@@ -367,7 +367,7 @@ type SetSharingRequest struct {
 
 func (x *SetSharingRequest) Reset() {
 	*x = SetSharingRequest{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -379,7 +379,7 @@ func (x *SetSharingRequest) String() string {
 func (*SetSharingRequest) ProtoMessage() {}
 
 func (x *SetSharingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -392,7 +392,7 @@ func (x *SetSharingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSharingRequest.ProtoReflect.Descriptor instead.
 func (*SetSharingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetSharingRequest) GetRequestId() string {
@@ -417,7 +417,7 @@ type SetSharingResponse struct {
 
 func (x *SetSharingResponse) Reset() {
 	*x = SetSharingResponse{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -429,7 +429,7 @@ func (x *SetSharingResponse) String() string {
 func (*SetSharingResponse) ProtoMessage() {}
 
 func (x *SetSharingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -442,7 +442,7 @@ func (x *SetSharingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSharingResponse.ProtoReflect.Descriptor instead.
 func (*SetSharingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{7}
 }
 
 type SharingRequest struct {
@@ -453,7 +453,7 @@ type SharingRequest struct {
 
 func (x *SharingRequest) Reset() {
 	*x = SharingRequest{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +465,7 @@ func (x *SharingRequest) String() string {
 func (*SharingRequest) ProtoMessage() {}
 
 func (x *SharingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +478,7 @@ func (x *SharingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharingRequest.ProtoReflect.Descriptor instead.
 func (*SharingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{8}
 }
 
 type SharingResponse struct {
@@ -490,7 +490,7 @@ type SharingResponse struct {
 
 func (x *SharingResponse) Reset() {
 	*x = SharingResponse{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -502,7 +502,7 @@ func (x *SharingResponse) String() string {
 func (*SharingResponse) ProtoMessage() {}
 
 func (x *SharingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -515,7 +515,7 @@ func (x *SharingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharingResponse.ProtoReflect.Descriptor instead.
 func (*SharingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SharingResponse) GetOn() bool {
@@ -535,7 +535,7 @@ type SharePageRequest struct {
 
 func (x *SharePageRequest) Reset() {
 	*x = SharePageRequest{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -547,7 +547,7 @@ func (x *SharePageRequest) String() string {
 func (*SharePageRequest) ProtoMessage() {}
 
 func (x *SharePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -560,7 +560,7 @@ func (x *SharePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePageRequest.ProtoReflect.Descriptor instead.
 func (*SharePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SharePageRequest) GetAfter() uint64 {
@@ -585,7 +585,7 @@ type SharePageResponse struct {
 
 func (x *SharePageResponse) Reset() {
 	*x = SharePageResponse{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -597,7 +597,7 @@ func (x *SharePageResponse) String() string {
 func (*SharePageResponse) ProtoMessage() {}
 
 func (x *SharePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -610,7 +610,7 @@ func (x *SharePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePageResponse.ProtoReflect.Descriptor instead.
 func (*SharePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{11}
 }
 
 type ShareRequest struct {
@@ -623,7 +623,7 @@ type ShareRequest struct {
 
 func (x *ShareRequest) Reset() {
 	*x = ShareRequest{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -635,7 +635,7 @@ func (x *ShareRequest) String() string {
 func (*ShareRequest) ProtoMessage() {}
 
 func (x *ShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -648,7 +648,7 @@ func (x *ShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareRequest.ProtoReflect.Descriptor instead.
 func (*ShareRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ShareRequest) GetUserId() string {
@@ -673,7 +673,7 @@ type ShareResponse struct {
 
 func (x *ShareResponse) Reset() {
 	*x = ShareResponse{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -685,7 +685,7 @@ func (x *ShareResponse) String() string {
 func (*ShareResponse) ProtoMessage() {}
 
 func (x *ShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -698,7 +698,7 @@ func (x *ShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareResponse.ProtoReflect.Descriptor instead.
 func (*ShareResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{13}
 }
 
 type DialogSummaryRequest struct {
@@ -714,7 +714,7 @@ type DialogSummaryRequest struct {
 
 func (x *DialogSummaryRequest) Reset() {
 	*x = DialogSummaryRequest{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -726,7 +726,7 @@ func (x *DialogSummaryRequest) String() string {
 func (*DialogSummaryRequest) ProtoMessage() {}
 
 func (x *DialogSummaryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -739,7 +739,7 @@ func (x *DialogSummaryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSummaryRequest.ProtoReflect.Descriptor instead.
 func (*DialogSummaryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DialogSummaryRequest) GetConversationId() uint64 {
@@ -783,7 +783,7 @@ type DialogSummaryResponse struct {
 
 func (x *DialogSummaryResponse) Reset() {
 	*x = DialogSummaryResponse{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +795,7 @@ func (x *DialogSummaryResponse) String() string {
 func (*DialogSummaryResponse) ProtoMessage() {}
 
 func (x *DialogSummaryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +808,7 @@ func (x *DialogSummaryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogSummaryResponse.ProtoReflect.Descriptor instead.
 func (*DialogSummaryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DialogSummaryResponse) GetChanged() bool {
@@ -860,7 +860,7 @@ type StateRequest struct {
 
 func (x *StateRequest) Reset() {
 	*x = StateRequest{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +872,7 @@ func (x *StateRequest) String() string {
 func (*StateRequest) ProtoMessage() {}
 
 func (x *StateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +885,7 @@ func (x *StateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateRequest.ProtoReflect.Descriptor instead.
 func (*StateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *StateRequest) GetConversationId() uint64 {
@@ -945,7 +945,7 @@ type StateResponse struct {
 
 func (x *StateResponse) Reset() {
 	*x = StateResponse{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +957,7 @@ func (x *StateResponse) String() string {
 func (*StateResponse) ProtoMessage() {}
 
 func (x *StateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +970,7 @@ func (x *StateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateResponse.ProtoReflect.Descriptor instead.
 func (*StateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *StateResponse) GetState() *DialogState {
@@ -1074,7 +1074,7 @@ type DialogInfo struct {
 
 func (x *DialogInfo) Reset() {
 	*x = DialogInfo{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1086,7 +1086,7 @@ func (x *DialogInfo) String() string {
 func (*DialogInfo) ProtoMessage() {}
 
 func (x *DialogInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1099,7 +1099,7 @@ func (x *DialogInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogInfo.ProtoReflect.Descriptor instead.
 func (*DialogInfo) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DialogInfo) GetType() Conversation_Type {
@@ -1258,7 +1258,7 @@ type DialogState struct {
 
 func (x *DialogState) Reset() {
 	*x = DialogState{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1270,7 @@ func (x *DialogState) String() string {
 func (*DialogState) ProtoMessage() {}
 
 func (x *DialogState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1283,7 @@ func (x *DialogState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogState.ProtoReflect.Descriptor instead.
 func (*DialogState) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DialogState) GetLast() *Event {
@@ -1382,7 +1382,7 @@ type ReadMoved struct {
 
 func (x *ReadMoved) Reset() {
 	*x = ReadMoved{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1394,7 +1394,7 @@ func (x *ReadMoved) String() string {
 func (*ReadMoved) ProtoMessage() {}
 
 func (x *ReadMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1407,7 +1407,7 @@ func (x *ReadMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMoved.ProtoReflect.Descriptor instead.
 func (*ReadMoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReadMoved) GetUserId() string {
@@ -1436,7 +1436,7 @@ type DeliveredMoved struct {
 
 func (x *DeliveredMoved) Reset() {
 	*x = DeliveredMoved{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1448,7 +1448,7 @@ func (x *DeliveredMoved) String() string {
 func (*DeliveredMoved) ProtoMessage() {}
 
 func (x *DeliveredMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1461,7 +1461,7 @@ func (x *DeliveredMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveredMoved.ProtoReflect.Descriptor instead.
 func (*DeliveredMoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeliveredMoved) GetUserId() string {
@@ -1488,7 +1488,7 @@ type SharingChanged struct {
 
 func (x *SharingChanged) Reset() {
 	*x = SharingChanged{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1500,7 @@ func (x *SharingChanged) String() string {
 func (*SharingChanged) ProtoMessage() {}
 
 func (x *SharingChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1513,7 @@ func (x *SharingChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharingChanged.ProtoReflect.Descriptor instead.
 func (*SharingChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SharingChanged) GetOn() bool {
@@ -1541,7 +1541,7 @@ type ReadMarker struct {
 
 func (x *ReadMarker) Reset() {
 	*x = ReadMarker{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1553,7 @@ func (x *ReadMarker) String() string {
 func (*ReadMarker) ProtoMessage() {}
 
 func (x *ReadMarker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1566,7 @@ func (x *ReadMarker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMarker.ProtoReflect.Descriptor instead.
 func (*ReadMarker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReadMarker) GetRevision() uint64 {
@@ -1629,7 +1629,7 @@ type Mentions struct {
 
 func (x *Mentions) Reset() {
 	*x = Mentions{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1641,7 +1641,7 @@ func (x *Mentions) String() string {
 func (*Mentions) ProtoMessage() {}
 
 func (x *Mentions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1654,7 +1654,7 @@ func (x *Mentions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mentions.ProtoReflect.Descriptor instead.
 func (*Mentions) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Mentions) GetMembers() []uint32 {
@@ -1682,7 +1682,7 @@ type ReceiptSetting struct {
 
 func (x *ReceiptSetting) Reset() {
 	*x = ReceiptSetting{}
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1694,7 +1694,7 @@ func (x *ReceiptSetting) String() string {
 func (*ReceiptSetting) ProtoMessage() {}
 
 func (x *ReceiptSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_receipts_receipts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1707,7 +1707,7 @@ func (x *ReceiptSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiptSetting.ProtoReflect.Descriptor instead.
 func (*ReceiptSetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReceiptSetting) GetOff() bool {
@@ -1724,11 +1724,11 @@ func (x *ReceiptSetting) GetChanges() uint32 {
 	return 0
 }
 
-var File_actors_feature_receipts_receipts_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_receipts_receipts_proto protoreflect.FileDescriptor
 
-const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
+const file_actors_feature_messaging_receipts_receipts_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/receipts/receipts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"k\n" +
+	"0actors/feature/messaging/receipts/receipts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"k\n" +
 	"\x0fMarkReadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1872,19 +1872,19 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x05State\x12\x15.kith.v1.StateRequest\x1a\x16.kith.v1.StateResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_receipts_receipts_proto_rawDescOnce sync.Once
-	file_actors_feature_receipts_receipts_proto_rawDescData []byte
+	file_actors_feature_messaging_receipts_receipts_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_receipts_receipts_proto_rawDescData []byte
 )
 
-func file_actors_feature_receipts_receipts_proto_rawDescGZIP() []byte {
-	file_actors_feature_receipts_receipts_proto_rawDescOnce.Do(func() {
-		file_actors_feature_receipts_receipts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_receipts_receipts_proto_rawDesc), len(file_actors_feature_receipts_receipts_proto_rawDesc)))
+func file_actors_feature_messaging_receipts_receipts_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_receipts_receipts_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_receipts_receipts_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_receipts_receipts_proto_rawDesc), len(file_actors_feature_messaging_receipts_receipts_proto_rawDesc)))
 	})
-	return file_actors_feature_receipts_receipts_proto_rawDescData
+	return file_actors_feature_messaging_receipts_receipts_proto_rawDescData
 }
 
-var file_actors_feature_receipts_receipts_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
-var file_actors_feature_receipts_receipts_proto_goTypes = []any{
+var file_actors_feature_messaging_receipts_receipts_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_actors_feature_messaging_receipts_receipts_proto_goTypes = []any{
 	(*MarkReadRequest)(nil),       // 0: kith.v1.MarkReadRequest
 	(*MarkReadResponse)(nil),      // 1: kith.v1.MarkReadResponse
 	(*MarkDeliveredRequest)(nil),  // 2: kith.v1.MarkDeliveredRequest
@@ -1917,7 +1917,7 @@ var file_actors_feature_receipts_receipts_proto_goTypes = []any{
 	(*Permissions)(nil),           // 29: kith.v1.Permissions
 	(*MemberRights)(nil),          // 30: kith.v1.MemberRights
 }
-var file_actors_feature_receipts_receipts_proto_depIdxs = []int32{
+var file_actors_feature_messaging_receipts_receipts_proto_depIdxs = []int32{
 	19, // 0: kith.v1.StateResponse.state:type_name -> kith.v1.DialogState
 	26, // 1: kith.v1.StateResponse.events:type_name -> kith.v1.Event
 	18, // 2: kith.v1.StateResponse.info:type_name -> kith.v1.DialogInfo
@@ -1951,9 +1951,9 @@ var file_actors_feature_receipts_receipts_proto_depIdxs = []int32{
 	0,  // [0:8] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_receipts_receipts_proto_init() }
-func file_actors_feature_receipts_receipts_proto_init() {
-	if File_actors_feature_receipts_receipts_proto != nil {
+func init() { file_actors_feature_messaging_receipts_receipts_proto_init() }
+func file_actors_feature_messaging_receipts_receipts_proto_init() {
+	if File_actors_feature_messaging_receipts_receipts_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
@@ -1963,17 +1963,17 @@ func file_actors_feature_receipts_receipts_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_receipts_receipts_proto_rawDesc), len(file_actors_feature_receipts_receipts_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_receipts_receipts_proto_rawDesc), len(file_actors_feature_messaging_receipts_receipts_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_receipts_receipts_proto_goTypes,
-		DependencyIndexes: file_actors_feature_receipts_receipts_proto_depIdxs,
-		MessageInfos:      file_actors_feature_receipts_receipts_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_receipts_receipts_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_receipts_receipts_proto_depIdxs,
+		MessageInfos:      file_actors_feature_messaging_receipts_receipts_proto_msgTypes,
 	}.Build()
-	File_actors_feature_receipts_receipts_proto = out.File
-	file_actors_feature_receipts_receipts_proto_goTypes = nil
-	file_actors_feature_receipts_receipts_proto_depIdxs = nil
+	File_actors_feature_messaging_receipts_receipts_proto = out.File
+	file_actors_feature_messaging_receipts_receipts_proto_goTypes = nil
+	file_actors_feature_messaging_receipts_receipts_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/reminders/reminders.proto
+// source: actors/feature/messaging/reminders/reminders.proto
 
 package pb
 
@@ -33,7 +33,7 @@ type SetReminderRequest struct {
 
 func (x *SetReminderRequest) Reset() {
 	*x = SetReminderRequest{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +45,7 @@ func (x *SetReminderRequest) String() string {
 func (*SetReminderRequest) ProtoMessage() {}
 
 func (x *SetReminderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +58,7 @@ func (x *SetReminderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetReminderRequest.ProtoReflect.Descriptor instead.
 func (*SetReminderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SetReminderRequest) GetRequestId() string {
@@ -97,7 +97,7 @@ type SetReminderResponse struct {
 
 func (x *SetReminderResponse) Reset() {
 	*x = SetReminderResponse{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -109,7 +109,7 @@ func (x *SetReminderResponse) String() string {
 func (*SetReminderResponse) ProtoMessage() {}
 
 func (x *SetReminderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -122,7 +122,7 @@ func (x *SetReminderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetReminderResponse.ProtoReflect.Descriptor instead.
 func (*SetReminderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{1}
 }
 
 type CancelReminderRequest struct {
@@ -136,7 +136,7 @@ type CancelReminderRequest struct {
 
 func (x *CancelReminderRequest) Reset() {
 	*x = CancelReminderRequest{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -148,7 +148,7 @@ func (x *CancelReminderRequest) String() string {
 func (*CancelReminderRequest) ProtoMessage() {}
 
 func (x *CancelReminderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -161,7 +161,7 @@ func (x *CancelReminderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelReminderRequest.ProtoReflect.Descriptor instead.
 func (*CancelReminderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CancelReminderRequest) GetRequestId() string {
@@ -193,7 +193,7 @@ type CancelReminderResponse struct {
 
 func (x *CancelReminderResponse) Reset() {
 	*x = CancelReminderResponse{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -205,7 +205,7 @@ func (x *CancelReminderResponse) String() string {
 func (*CancelReminderResponse) ProtoMessage() {}
 
 func (x *CancelReminderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -218,7 +218,7 @@ func (x *CancelReminderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelReminderResponse.ProtoReflect.Descriptor instead.
 func (*CancelReminderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{3}
 }
 
 type ListRemindersRequest struct {
@@ -229,7 +229,7 @@ type ListRemindersRequest struct {
 
 func (x *ListRemindersRequest) Reset() {
 	*x = ListRemindersRequest{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -241,7 +241,7 @@ func (x *ListRemindersRequest) String() string {
 func (*ListRemindersRequest) ProtoMessage() {}
 
 func (x *ListRemindersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -254,7 +254,7 @@ func (x *ListRemindersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRemindersRequest.ProtoReflect.Descriptor instead.
 func (*ListRemindersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{4}
 }
 
 type ListRemindersResponse struct {
@@ -266,7 +266,7 @@ type ListRemindersResponse struct {
 
 func (x *ListRemindersResponse) Reset() {
 	*x = ListRemindersResponse{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -278,7 +278,7 @@ func (x *ListRemindersResponse) String() string {
 func (*ListRemindersResponse) ProtoMessage() {}
 
 func (x *ListRemindersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -291,7 +291,7 @@ func (x *ListRemindersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRemindersResponse.ProtoReflect.Descriptor instead.
 func (*ListRemindersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListRemindersResponse) GetReminders() []*ReminderItem {
@@ -314,7 +314,7 @@ type ReminderItem struct {
 
 func (x *ReminderItem) Reset() {
 	*x = ReminderItem{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -326,7 +326,7 @@ func (x *ReminderItem) String() string {
 func (*ReminderItem) ProtoMessage() {}
 
 func (x *ReminderItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -339,7 +339,7 @@ func (x *ReminderItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderItem.ProtoReflect.Descriptor instead.
 func (*ReminderItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReminderItem) GetConversationId() uint64 {
@@ -387,7 +387,7 @@ type FireReminderRequest struct {
 
 func (x *FireReminderRequest) Reset() {
 	*x = FireReminderRequest{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -399,7 +399,7 @@ func (x *FireReminderRequest) String() string {
 func (*FireReminderRequest) ProtoMessage() {}
 
 func (x *FireReminderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -412,7 +412,7 @@ func (x *FireReminderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireReminderRequest.ProtoReflect.Descriptor instead.
 func (*FireReminderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FireReminderRequest) GetConversationId() uint64 {
@@ -437,7 +437,7 @@ type FireReminderResponse struct {
 
 func (x *FireReminderResponse) Reset() {
 	*x = FireReminderResponse{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -449,7 +449,7 @@ func (x *FireReminderResponse) String() string {
 func (*FireReminderResponse) ProtoMessage() {}
 
 func (x *FireReminderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -462,7 +462,7 @@ func (x *FireReminderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireReminderResponse.ProtoReflect.Descriptor instead.
 func (*FireReminderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{8}
 }
 
 type ReminderQuoteRequest struct {
@@ -476,7 +476,7 @@ type ReminderQuoteRequest struct {
 
 func (x *ReminderQuoteRequest) Reset() {
 	*x = ReminderQuoteRequest{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -488,7 +488,7 @@ func (x *ReminderQuoteRequest) String() string {
 func (*ReminderQuoteRequest) ProtoMessage() {}
 
 func (x *ReminderQuoteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -501,7 +501,7 @@ func (x *ReminderQuoteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderQuoteRequest.ProtoReflect.Descriptor instead.
 func (*ReminderQuoteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReminderQuoteRequest) GetConversationId() uint64 {
@@ -534,7 +534,7 @@ type ReminderQuoteResponse struct {
 
 func (x *ReminderQuoteResponse) Reset() {
 	*x = ReminderQuoteResponse{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +546,7 @@ func (x *ReminderQuoteResponse) String() string {
 func (*ReminderQuoteResponse) ProtoMessage() {}
 
 func (x *ReminderQuoteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +559,7 @@ func (x *ReminderQuoteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderQuoteResponse.ProtoReflect.Descriptor instead.
 func (*ReminderQuoteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReminderQuoteResponse) GetQuote() *Quote {
@@ -579,7 +579,7 @@ type RemindersChanged struct {
 
 func (x *RemindersChanged) Reset() {
 	*x = RemindersChanged{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +591,7 @@ func (x *RemindersChanged) String() string {
 func (*RemindersChanged) ProtoMessage() {}
 
 func (x *RemindersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +604,7 @@ func (x *RemindersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindersChanged.ProtoReflect.Descriptor instead.
 func (*RemindersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{11}
 }
 
 // ReminderDue is sent to a user's devices when a reminder is due.
@@ -618,7 +618,7 @@ type ReminderDue struct {
 
 func (x *ReminderDue) Reset() {
 	*x = ReminderDue{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -630,7 +630,7 @@ func (x *ReminderDue) String() string {
 func (*ReminderDue) ProtoMessage() {}
 
 func (x *ReminderDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -643,7 +643,7 @@ func (x *ReminderDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderDue.ProtoReflect.Descriptor instead.
 func (*ReminderDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReminderDue) GetConversationId() uint64 {
@@ -671,7 +671,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -683,7 +683,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reminders_reminders_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_reminders_reminders_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -696,7 +696,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Reminder) GetAt() int64 {
@@ -713,11 +713,11 @@ func (x *Reminder) GetFiredAt() int64 {
 	return 0
 }
 
-var File_actors_feature_reminders_reminders_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_reminders_reminders_proto protoreflect.FileDescriptor
 
-const file_actors_feature_reminders_reminders_proto_rawDesc = "" +
+const file_actors_feature_messaging_reminders_reminders_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/reminders/reminders.proto\x12\akith.v1\x1a actors/conversation/quotes.proto\x1a\x17actors/pb/options.proto\"~\n" +
+	"2actors/feature/messaging/reminders/reminders.proto\x12\akith.v1\x1a actors/conversation/quotes.proto\x1a\x17actors/pb/options.proto\"~\n" +
 	"\x12SetReminderRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
@@ -766,19 +766,19 @@ const file_actors_feature_reminders_reminders_proto_rawDesc = "" +
 	"\x05Quote\x12\x1d.kith.v1.ReminderQuoteRequest\x1a\x1e.kith.v1.ReminderQuoteResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_reminders_reminders_proto_rawDescOnce sync.Once
-	file_actors_feature_reminders_reminders_proto_rawDescData []byte
+	file_actors_feature_messaging_reminders_reminders_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_reminders_reminders_proto_rawDescData []byte
 )
 
-func file_actors_feature_reminders_reminders_proto_rawDescGZIP() []byte {
-	file_actors_feature_reminders_reminders_proto_rawDescOnce.Do(func() {
-		file_actors_feature_reminders_reminders_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_reminders_reminders_proto_rawDesc), len(file_actors_feature_reminders_reminders_proto_rawDesc)))
+func file_actors_feature_messaging_reminders_reminders_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_reminders_reminders_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_reminders_reminders_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_reminders_reminders_proto_rawDesc), len(file_actors_feature_messaging_reminders_reminders_proto_rawDesc)))
 	})
-	return file_actors_feature_reminders_reminders_proto_rawDescData
+	return file_actors_feature_messaging_reminders_reminders_proto_rawDescData
 }
 
-var file_actors_feature_reminders_reminders_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
-var file_actors_feature_reminders_reminders_proto_goTypes = []any{
+var file_actors_feature_messaging_reminders_reminders_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_actors_feature_messaging_reminders_reminders_proto_goTypes = []any{
 	(*SetReminderRequest)(nil),     // 0: kith.v1.SetReminderRequest
 	(*SetReminderResponse)(nil),    // 1: kith.v1.SetReminderResponse
 	(*CancelReminderRequest)(nil),  // 2: kith.v1.CancelReminderRequest
@@ -795,7 +795,7 @@ var file_actors_feature_reminders_reminders_proto_goTypes = []any{
 	(*Reminder)(nil),               // 13: kith.v1.Reminder
 	(*Quote)(nil),                  // 14: kith.v1.Quote
 }
-var file_actors_feature_reminders_reminders_proto_depIdxs = []int32{
+var file_actors_feature_messaging_reminders_reminders_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.ListRemindersResponse.reminders:type_name -> kith.v1.ReminderItem
 	14, // 1: kith.v1.ReminderItem.quote:type_name -> kith.v1.Quote
 	14, // 2: kith.v1.ReminderQuoteResponse.quote:type_name -> kith.v1.Quote
@@ -816,9 +816,9 @@ var file_actors_feature_reminders_reminders_proto_depIdxs = []int32{
 	0,  // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_reminders_reminders_proto_init() }
-func file_actors_feature_reminders_reminders_proto_init() {
-	if File_actors_feature_reminders_reminders_proto != nil {
+func init() { file_actors_feature_messaging_reminders_reminders_proto_init() }
+func file_actors_feature_messaging_reminders_reminders_proto_init() {
+	if File_actors_feature_messaging_reminders_reminders_proto != nil {
 		return
 	}
 	file_actors_conversation_quotes_proto_init()
@@ -827,17 +827,17 @@ func file_actors_feature_reminders_reminders_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_reminders_reminders_proto_rawDesc), len(file_actors_feature_reminders_reminders_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_reminders_reminders_proto_rawDesc), len(file_actors_feature_messaging_reminders_reminders_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_reminders_reminders_proto_goTypes,
-		DependencyIndexes: file_actors_feature_reminders_reminders_proto_depIdxs,
-		MessageInfos:      file_actors_feature_reminders_reminders_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_reminders_reminders_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_reminders_reminders_proto_depIdxs,
+		MessageInfos:      file_actors_feature_messaging_reminders_reminders_proto_msgTypes,
 	}.Build()
-	File_actors_feature_reminders_reminders_proto = out.File
-	file_actors_feature_reminders_reminders_proto_goTypes = nil
-	file_actors_feature_reminders_reminders_proto_depIdxs = nil
+	File_actors_feature_messaging_reminders_reminders_proto = out.File
+	file_actors_feature_messaging_reminders_reminders_proto_goTypes = nil
+	file_actors_feature_messaging_reminders_reminders_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/reports/reports.proto
+// source: actors/feature/moderation/reports/reports.proto
 
 package pb
 
@@ -51,7 +51,7 @@ type SendReportRequest struct {
 
 func (x *SendReportRequest) Reset() {
 	*x = SendReportRequest{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -63,7 +63,7 @@ func (x *SendReportRequest) String() string {
 func (*SendReportRequest) ProtoMessage() {}
 
 func (x *SendReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -76,7 +76,7 @@ func (x *SendReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendReportRequest.ProtoReflect.Descriptor instead.
 func (*SendReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SendReportRequest) GetConversationId() uint64 {
@@ -171,7 +171,7 @@ type SendReportResponse struct {
 
 func (x *SendReportResponse) Reset() {
 	*x = SendReportResponse{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -183,7 +183,7 @@ func (x *SendReportResponse) String() string {
 func (*SendReportResponse) ProtoMessage() {}
 
 func (x *SendReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -196,7 +196,7 @@ func (x *SendReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendReportResponse.ProtoReflect.Descriptor instead.
 func (*SendReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{1}
 }
 
 // A DecryptedMessage is an end-to-end encrypted message that a reporter discloses. It is marked as unverified
@@ -216,7 +216,7 @@ type DecryptedMessage struct {
 
 func (x *DecryptedMessage) Reset() {
 	*x = DecryptedMessage{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -228,7 +228,7 @@ func (x *DecryptedMessage) String() string {
 func (*DecryptedMessage) ProtoMessage() {}
 
 func (x *DecryptedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -241,7 +241,7 @@ func (x *DecryptedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecryptedMessage.ProtoReflect.Descriptor instead.
 func (*DecryptedMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *DecryptedMessage) GetSeq() uint64 {
@@ -293,7 +293,7 @@ type QuoteReportedRequest struct {
 
 func (x *QuoteReportedRequest) Reset() {
 	*x = QuoteReportedRequest{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -305,7 +305,7 @@ func (x *QuoteReportedRequest) String() string {
 func (*QuoteReportedRequest) ProtoMessage() {}
 
 func (x *QuoteReportedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -318,7 +318,7 @@ func (x *QuoteReportedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteReportedRequest.ProtoReflect.Descriptor instead.
 func (*QuoteReportedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *QuoteReportedRequest) GetConversationId() uint64 {
@@ -375,7 +375,7 @@ type QuoteReportedResponse struct {
 
 func (x *QuoteReportedResponse) Reset() {
 	*x = QuoteReportedResponse{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -387,7 +387,7 @@ func (x *QuoteReportedResponse) String() string {
 func (*QuoteReportedResponse) ProtoMessage() {}
 
 func (x *QuoteReportedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -400,7 +400,7 @@ func (x *QuoteReportedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteReportedResponse.ProtoReflect.Descriptor instead.
 func (*QuoteReportedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *QuoteReportedResponse) GetReport() *FileReportRequest {
@@ -426,7 +426,7 @@ type RouteReportRequest struct {
 
 func (x *RouteReportRequest) Reset() {
 	*x = RouteReportRequest{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -438,7 +438,7 @@ func (x *RouteReportRequest) String() string {
 func (*RouteReportRequest) ProtoMessage() {}
 
 func (x *RouteReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -451,7 +451,7 @@ func (x *RouteReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteReportRequest.ProtoReflect.Descriptor instead.
 func (*RouteReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RouteReportRequest) GetReport() *FileReportRequest {
@@ -469,7 +469,7 @@ type RouteReportResponse struct {
 
 func (x *RouteReportResponse) Reset() {
 	*x = RouteReportResponse{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -481,7 +481,7 @@ func (x *RouteReportResponse) String() string {
 func (*RouteReportResponse) ProtoMessage() {}
 
 func (x *RouteReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -494,7 +494,7 @@ func (x *RouteReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteReportResponse.ProtoReflect.Descriptor instead.
 func (*RouteReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{6}
 }
 
 type RemoveReportedRequest struct {
@@ -507,7 +507,7 @@ type RemoveReportedRequest struct {
 
 func (x *RemoveReportedRequest) Reset() {
 	*x = RemoveReportedRequest{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -519,7 +519,7 @@ func (x *RemoveReportedRequest) String() string {
 func (*RemoveReportedRequest) ProtoMessage() {}
 
 func (x *RemoveReportedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +532,7 @@ func (x *RemoveReportedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReportedRequest.ProtoReflect.Descriptor instead.
 func (*RemoveReportedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RemoveReportedRequest) GetSeq() uint64 {
@@ -557,7 +557,7 @@ type RemoveReportedResponse struct {
 
 func (x *RemoveReportedResponse) Reset() {
 	*x = RemoveReportedResponse{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +569,7 @@ func (x *RemoveReportedResponse) String() string {
 func (*RemoveReportedResponse) ProtoMessage() {}
 
 func (x *RemoveReportedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +582,7 @@ func (x *RemoveReportedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReportedResponse.ProtoReflect.Descriptor instead.
 func (*RemoveReportedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{8}
 }
 
 type LogRemovalRequest struct {
@@ -595,7 +595,7 @@ type LogRemovalRequest struct {
 
 func (x *LogRemovalRequest) Reset() {
 	*x = LogRemovalRequest{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -607,7 +607,7 @@ func (x *LogRemovalRequest) String() string {
 func (*LogRemovalRequest) ProtoMessage() {}
 
 func (x *LogRemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -620,7 +620,7 @@ func (x *LogRemovalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogRemovalRequest.ProtoReflect.Descriptor instead.
 func (*LogRemovalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LogRemovalRequest) GetUserId() string {
@@ -645,7 +645,7 @@ type LogRemovalResponse struct {
 
 func (x *LogRemovalResponse) Reset() {
 	*x = LogRemovalResponse{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -657,7 +657,7 @@ func (x *LogRemovalResponse) String() string {
 func (*LogRemovalResponse) ProtoMessage() {}
 
 func (x *LogRemovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -670,7 +670,7 @@ func (x *LogRemovalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogRemovalResponse.ProtoReflect.Descriptor instead.
 func (*LogRemovalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{10}
 }
 
 // ReportsChanged is sent to a tribe's moderators when a case enters, changes in or leaves their queue. Call
@@ -683,7 +683,7 @@ type ReportsChanged struct {
 
 func (x *ReportsChanged) Reset() {
 	*x = ReportsChanged{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -695,7 +695,7 @@ func (x *ReportsChanged) String() string {
 func (*ReportsChanged) ProtoMessage() {}
 
 func (x *ReportsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -708,7 +708,7 @@ func (x *ReportsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsChanged.ProtoReflect.Descriptor instead.
 func (*ReportsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{11}
 }
 
 // ReportQuota stores the state of the user's daily report quota. See user.DailyQuota.
@@ -721,7 +721,7 @@ type ReportQuota struct {
 
 func (x *ReportQuota) Reset() {
 	*x = ReportQuota{}
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +733,7 @@ func (x *ReportQuota) String() string {
 func (*ReportQuota) ProtoMessage() {}
 
 func (x *ReportQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_reports_reports_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_reports_reports_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +746,7 @@ func (x *ReportQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportQuota.ProtoReflect.Descriptor instead.
 func (*ReportQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_reports_reports_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_reports_reports_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReportQuota) GetCountsUntil() int64 {
@@ -756,11 +756,11 @@ func (x *ReportQuota) GetCountsUntil() int64 {
 	return 0
 }
 
-var File_actors_feature_reports_reports_proto protoreflect.FileDescriptor
+var File_actors_feature_moderation_reports_reports_proto protoreflect.FileDescriptor
 
-const file_actors_feature_reports_reports_proto_rawDesc = "" +
+const file_actors_feature_moderation_reports_reports_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/reports/reports.proto\x12\akith.v1\x1a actors/feature/cases/cases.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xcc\x03\n" +
+	"/actors/feature/moderation/reports/reports.proto\x12\akith.v1\x1a+actors/feature/moderation/cases/cases.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xcc\x03\n" +
 	"\x11SendReportRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -817,19 +817,19 @@ const file_actors_feature_reports_reports_proto_rawDesc = "" +
 	"LogRemoval\x12\x1a.kith.v1.LogRemovalRequest\x1a\x1b.kith.v1.LogRemovalResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_reports_reports_proto_rawDescOnce sync.Once
-	file_actors_feature_reports_reports_proto_rawDescData []byte
+	file_actors_feature_moderation_reports_reports_proto_rawDescOnce sync.Once
+	file_actors_feature_moderation_reports_reports_proto_rawDescData []byte
 )
 
-func file_actors_feature_reports_reports_proto_rawDescGZIP() []byte {
-	file_actors_feature_reports_reports_proto_rawDescOnce.Do(func() {
-		file_actors_feature_reports_reports_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_reports_reports_proto_rawDesc), len(file_actors_feature_reports_reports_proto_rawDesc)))
+func file_actors_feature_moderation_reports_reports_proto_rawDescGZIP() []byte {
+	file_actors_feature_moderation_reports_reports_proto_rawDescOnce.Do(func() {
+		file_actors_feature_moderation_reports_reports_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_reports_reports_proto_rawDesc), len(file_actors_feature_moderation_reports_reports_proto_rawDesc)))
 	})
-	return file_actors_feature_reports_reports_proto_rawDescData
+	return file_actors_feature_moderation_reports_reports_proto_rawDescData
 }
 
-var file_actors_feature_reports_reports_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
-var file_actors_feature_reports_reports_proto_goTypes = []any{
+var file_actors_feature_moderation_reports_reports_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_actors_feature_moderation_reports_reports_proto_goTypes = []any{
 	(*SendReportRequest)(nil),      // 0: kith.v1.SendReportRequest
 	(*SendReportResponse)(nil),     // 1: kith.v1.SendReportResponse
 	(*DecryptedMessage)(nil),       // 2: kith.v1.DecryptedMessage
@@ -848,7 +848,7 @@ var file_actors_feature_reports_reports_proto_goTypes = []any{
 	(*FileReportRequest)(nil),      // 15: kith.v1.FileReportRequest
 	(*CaseEntry)(nil),              // 16: kith.v1.CaseEntry
 }
-var file_actors_feature_reports_reports_proto_depIdxs = []int32{
+var file_actors_feature_moderation_reports_reports_proto_depIdxs = []int32{
 	13, // 0: kith.v1.SendReportRequest.reason:type_name -> kith.v1.Case.Reason
 	2,  // 1: kith.v1.SendReportRequest.decrypted:type_name -> kith.v1.DecryptedMessage
 	14, // 2: kith.v1.SendReportRequest.room_message:type_name -> kith.v1.Content
@@ -872,30 +872,30 @@ var file_actors_feature_reports_reports_proto_depIdxs = []int32{
 	0,  // [0:6] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_reports_reports_proto_init() }
-func file_actors_feature_reports_reports_proto_init() {
-	if File_actors_feature_reports_reports_proto != nil {
+func init() { file_actors_feature_moderation_reports_reports_proto_init() }
+func file_actors_feature_moderation_reports_reports_proto_init() {
+	if File_actors_feature_moderation_reports_reports_proto != nil {
 		return
 	}
-	file_actors_feature_cases_cases_proto_init()
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_moderation_cases_cases_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_trust_trust_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_reports_reports_proto_rawDesc), len(file_actors_feature_reports_reports_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_reports_reports_proto_rawDesc), len(file_actors_feature_moderation_reports_reports_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_reports_reports_proto_goTypes,
-		DependencyIndexes: file_actors_feature_reports_reports_proto_depIdxs,
-		MessageInfos:      file_actors_feature_reports_reports_proto_msgTypes,
+		GoTypes:           file_actors_feature_moderation_reports_reports_proto_goTypes,
+		DependencyIndexes: file_actors_feature_moderation_reports_reports_proto_depIdxs,
+		MessageInfos:      file_actors_feature_moderation_reports_reports_proto_msgTypes,
 	}.Build()
-	File_actors_feature_reports_reports_proto = out.File
-	file_actors_feature_reports_reports_proto_goTypes = nil
-	file_actors_feature_reports_reports_proto_depIdxs = nil
+	File_actors_feature_moderation_reports_reports_proto = out.File
+	file_actors_feature_moderation_reports_reports_proto_goTypes = nil
+	file_actors_feature_moderation_reports_reports_proto_depIdxs = nil
 }

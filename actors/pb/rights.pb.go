@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/rights/rights.proto
+// source: actors/feature/moderation/rights/rights.proto
 
 package pb
 
@@ -66,11 +66,11 @@ func (x PrivacyRequest_Right) String() string {
 }
 
 func (PrivacyRequest_Right) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_rights_rights_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_moderation_rights_rights_proto_enumTypes[0].Descriptor()
 }
 
 func (PrivacyRequest_Right) Type() protoreflect.EnumType {
-	return &file_actors_feature_rights_rights_proto_enumTypes[0]
+	return &file_actors_feature_moderation_rights_rights_proto_enumTypes[0]
 }
 
 func (x PrivacyRequest_Right) Number() protoreflect.EnumNumber {
@@ -79,7 +79,7 @@ func (x PrivacyRequest_Right) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PrivacyRequest_Right.Descriptor instead.
 func (PrivacyRequest_Right) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{0, 0}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{0, 0}
 }
 
 // A PrivacyRequest describes a case of the kind RIGHTS.
@@ -96,7 +96,7 @@ type PrivacyRequest struct {
 
 func (x *PrivacyRequest) Reset() {
 	*x = PrivacyRequest{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -108,7 +108,7 @@ func (x *PrivacyRequest) String() string {
 func (*PrivacyRequest) ProtoMessage() {}
 
 func (x *PrivacyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -121,7 +121,7 @@ func (x *PrivacyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivacyRequest.ProtoReflect.Descriptor instead.
 func (*PrivacyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *PrivacyRequest) GetRight() PrivacyRequest_Right {
@@ -158,7 +158,7 @@ type ProfileCorrection struct {
 
 func (x *ProfileCorrection) Reset() {
 	*x = ProfileCorrection{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -170,7 +170,7 @@ func (x *ProfileCorrection) String() string {
 func (*ProfileCorrection) ProtoMessage() {}
 
 func (x *ProfileCorrection) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -183,7 +183,7 @@ func (x *ProfileCorrection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileCorrection.ProtoReflect.Descriptor instead.
 func (*ProfileCorrection) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ProfileCorrection) GetFirstName() string {
@@ -222,7 +222,7 @@ type GetProcessingRestrictionRequest struct {
 
 func (x *GetProcessingRestrictionRequest) Reset() {
 	*x = GetProcessingRestrictionRequest{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -234,7 +234,7 @@ func (x *GetProcessingRestrictionRequest) String() string {
 func (*GetProcessingRestrictionRequest) ProtoMessage() {}
 
 func (x *GetProcessingRestrictionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -247,7 +247,7 @@ func (x *GetProcessingRestrictionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProcessingRestrictionRequest.ProtoReflect.Descriptor instead.
 func (*GetProcessingRestrictionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{2}
 }
 
 type GetProcessingRestrictionResponse struct {
@@ -259,7 +259,7 @@ type GetProcessingRestrictionResponse struct {
 
 func (x *GetProcessingRestrictionResponse) Reset() {
 	*x = GetProcessingRestrictionResponse{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -271,7 +271,7 @@ func (x *GetProcessingRestrictionResponse) String() string {
 func (*GetProcessingRestrictionResponse) ProtoMessage() {}
 
 func (x *GetProcessingRestrictionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -284,7 +284,7 @@ func (x *GetProcessingRestrictionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProcessingRestrictionResponse.ProtoReflect.Descriptor instead.
 func (*GetProcessingRestrictionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetProcessingRestrictionResponse) GetSince() int64 {
@@ -303,7 +303,7 @@ type EndProcessingRestrictionRequest struct {
 
 func (x *EndProcessingRestrictionRequest) Reset() {
 	*x = EndProcessingRestrictionRequest{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -315,7 +315,7 @@ func (x *EndProcessingRestrictionRequest) String() string {
 func (*EndProcessingRestrictionRequest) ProtoMessage() {}
 
 func (x *EndProcessingRestrictionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -328,7 +328,7 @@ func (x *EndProcessingRestrictionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndProcessingRestrictionRequest.ProtoReflect.Descriptor instead.
 func (*EndProcessingRestrictionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EndProcessingRestrictionRequest) GetRequestId() string {
@@ -346,7 +346,7 @@ type EndProcessingRestrictionResponse struct {
 
 func (x *EndProcessingRestrictionResponse) Reset() {
 	*x = EndProcessingRestrictionResponse{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -358,7 +358,7 @@ func (x *EndProcessingRestrictionResponse) String() string {
 func (*EndProcessingRestrictionResponse) ProtoMessage() {}
 
 func (x *EndProcessingRestrictionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -371,7 +371,7 @@ func (x *EndProcessingRestrictionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndProcessingRestrictionResponse.ProtoReflect.Descriptor instead.
 func (*EndProcessingRestrictionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{5}
 }
 
 type CheckRequesterIdentityRequest struct {
@@ -382,7 +382,7 @@ type CheckRequesterIdentityRequest struct {
 
 func (x *CheckRequesterIdentityRequest) Reset() {
 	*x = CheckRequesterIdentityRequest{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -394,7 +394,7 @@ func (x *CheckRequesterIdentityRequest) String() string {
 func (*CheckRequesterIdentityRequest) ProtoMessage() {}
 
 func (x *CheckRequesterIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -407,7 +407,7 @@ func (x *CheckRequesterIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckRequesterIdentityRequest.ProtoReflect.Descriptor instead.
 func (*CheckRequesterIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{6}
 }
 
 type GrantExportRequest struct {
@@ -418,7 +418,7 @@ type GrantExportRequest struct {
 
 func (x *GrantExportRequest) Reset() {
 	*x = GrantExportRequest{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -430,7 +430,7 @@ func (x *GrantExportRequest) String() string {
 func (*GrantExportRequest) ProtoMessage() {}
 
 func (x *GrantExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -443,7 +443,7 @@ func (x *GrantExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantExportRequest.ProtoReflect.Descriptor instead.
 func (*GrantExportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{7}
 }
 
 type NoteStaffExportRequest struct {
@@ -454,7 +454,7 @@ type NoteStaffExportRequest struct {
 
 func (x *NoteStaffExportRequest) Reset() {
 	*x = NoteStaffExportRequest{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +466,7 @@ func (x *NoteStaffExportRequest) String() string {
 func (*NoteStaffExportRequest) ProtoMessage() {}
 
 func (x *NoteStaffExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +479,7 @@ func (x *NoteStaffExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStaffExportRequest.ProtoReflect.Descriptor instead.
 func (*NoteStaffExportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{8}
 }
 
 type CheckProfileCorrectionRequest struct {
@@ -492,7 +492,7 @@ type CheckProfileCorrectionRequest struct {
 
 func (x *CheckProfileCorrectionRequest) Reset() {
 	*x = CheckProfileCorrectionRequest{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -504,7 +504,7 @@ func (x *CheckProfileCorrectionRequest) String() string {
 func (*CheckProfileCorrectionRequest) ProtoMessage() {}
 
 func (x *CheckProfileCorrectionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -517,7 +517,7 @@ func (x *CheckProfileCorrectionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckProfileCorrectionRequest.ProtoReflect.Descriptor instead.
 func (*CheckProfileCorrectionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CheckProfileCorrectionRequest) GetUserId() string {
@@ -543,7 +543,7 @@ type CorrectProfileRequest struct {
 
 func (x *CorrectProfileRequest) Reset() {
 	*x = CorrectProfileRequest{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -555,7 +555,7 @@ func (x *CorrectProfileRequest) String() string {
 func (*CorrectProfileRequest) ProtoMessage() {}
 
 func (x *CorrectProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -568,7 +568,7 @@ func (x *CorrectProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectProfileRequest.ProtoReflect.Descriptor instead.
 func (*CorrectProfileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CorrectProfileRequest) GetCorrection() *ProfileCorrection {
@@ -586,7 +586,7 @@ type RestrictProcessingRequest struct {
 
 func (x *RestrictProcessingRequest) Reset() {
 	*x = RestrictProcessingRequest{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +598,7 @@ func (x *RestrictProcessingRequest) String() string {
 func (*RestrictProcessingRequest) ProtoMessage() {}
 
 func (x *RestrictProcessingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +611,7 @@ func (x *RestrictProcessingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictProcessingRequest.ProtoReflect.Descriptor instead.
 func (*RestrictProcessingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{11}
 }
 
 type DataRightsResponse struct {
@@ -622,7 +622,7 @@ type DataRightsResponse struct {
 
 func (x *DataRightsResponse) Reset() {
 	*x = DataRightsResponse{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +634,7 @@ func (x *DataRightsResponse) String() string {
 func (*DataRightsResponse) ProtoMessage() {}
 
 func (x *DataRightsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +647,7 @@ func (x *DataRightsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataRightsResponse.ProtoReflect.Descriptor instead.
 func (*DataRightsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{12}
 }
 
 // ProcessingRestrictionChanged is sent when a restriction on processing a user's data begins or ends.
@@ -660,7 +660,7 @@ type ProcessingRestrictionChanged struct {
 
 func (x *ProcessingRestrictionChanged) Reset() {
 	*x = ProcessingRestrictionChanged{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -672,7 +672,7 @@ func (x *ProcessingRestrictionChanged) String() string {
 func (*ProcessingRestrictionChanged) ProtoMessage() {}
 
 func (x *ProcessingRestrictionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -685,7 +685,7 @@ func (x *ProcessingRestrictionChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessingRestrictionChanged.ProtoReflect.Descriptor instead.
 func (*ProcessingRestrictionChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ProcessingRestrictionChanged) GetRestricted() bool {
@@ -705,7 +705,7 @@ type ProcessingRestriction struct {
 
 func (x *ProcessingRestriction) Reset() {
 	*x = ProcessingRestriction{}
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -717,7 +717,7 @@ func (x *ProcessingRestriction) String() string {
 func (*ProcessingRestriction) ProtoMessage() {}
 
 func (x *ProcessingRestriction) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_rights_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_rights_rights_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -730,7 +730,7 @@ func (x *ProcessingRestriction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessingRestriction.ProtoReflect.Descriptor instead.
 func (*ProcessingRestriction) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_rights_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_moderation_rights_rights_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ProcessingRestriction) GetAt() int64 {
@@ -740,11 +740,11 @@ func (x *ProcessingRestriction) GetAt() int64 {
 	return 0
 }
 
-var File_actors_feature_rights_rights_proto protoreflect.FileDescriptor
+var File_actors_feature_moderation_rights_rights_proto protoreflect.FileDescriptor
 
-const file_actors_feature_rights_rights_proto_rawDesc = "" +
+const file_actors_feature_moderation_rights_rights_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/rights/rights.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xef\x01\n" +
+	"-actors/feature/moderation/rights/rights.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xef\x01\n" +
 	"\x0ePrivacyRequest\x123\n" +
 	"\x05right\x18\x01 \x01(\x0e2\x1d.kith.v1.PrivacyRequest.RightR\x05right\x12\x1c\n" +
 	"\tconfirmed\x18\x02 \x01(\bR\tconfirmed\x12\x16\n" +
@@ -811,20 +811,20 @@ const file_actors_feature_rights_rights_proto_rawDesc = "" +
 	"7to restrict the processing of your data at your request\x1aoчтобы ограничивать обработку ваших данных по вашему запросу\"*应你的要求限制对你数据的处理Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_rights_rights_proto_rawDescOnce sync.Once
-	file_actors_feature_rights_rights_proto_rawDescData []byte
+	file_actors_feature_moderation_rights_rights_proto_rawDescOnce sync.Once
+	file_actors_feature_moderation_rights_rights_proto_rawDescData []byte
 )
 
-func file_actors_feature_rights_rights_proto_rawDescGZIP() []byte {
-	file_actors_feature_rights_rights_proto_rawDescOnce.Do(func() {
-		file_actors_feature_rights_rights_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_rights_rights_proto_rawDesc), len(file_actors_feature_rights_rights_proto_rawDesc)))
+func file_actors_feature_moderation_rights_rights_proto_rawDescGZIP() []byte {
+	file_actors_feature_moderation_rights_rights_proto_rawDescOnce.Do(func() {
+		file_actors_feature_moderation_rights_rights_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_rights_rights_proto_rawDesc), len(file_actors_feature_moderation_rights_rights_proto_rawDesc)))
 	})
-	return file_actors_feature_rights_rights_proto_rawDescData
+	return file_actors_feature_moderation_rights_rights_proto_rawDescData
 }
 
-var file_actors_feature_rights_rights_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_rights_rights_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
-var file_actors_feature_rights_rights_proto_goTypes = []any{
+var file_actors_feature_moderation_rights_rights_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_moderation_rights_rights_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_actors_feature_moderation_rights_rights_proto_goTypes = []any{
 	(PrivacyRequest_Right)(0),                // 0: kith.v1.PrivacyRequest.Right
 	(*PrivacyRequest)(nil),                   // 1: kith.v1.PrivacyRequest
 	(*ProfileCorrection)(nil),                // 2: kith.v1.ProfileCorrection
@@ -842,7 +842,7 @@ var file_actors_feature_rights_rights_proto_goTypes = []any{
 	(*ProcessingRestrictionChanged)(nil),     // 14: kith.v1.ProcessingRestrictionChanged
 	(*ProcessingRestriction)(nil),            // 15: kith.v1.ProcessingRestriction
 }
-var file_actors_feature_rights_rights_proto_depIdxs = []int32{
+var file_actors_feature_moderation_rights_rights_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.PrivacyRequest.right:type_name -> kith.v1.PrivacyRequest.Right
 	2,  // 1: kith.v1.CheckProfileCorrectionRequest.correction:type_name -> kith.v1.ProfileCorrection
 	2,  // 2: kith.v1.CorrectProfileRequest.correction:type_name -> kith.v1.ProfileCorrection
@@ -869,29 +869,29 @@ var file_actors_feature_rights_rights_proto_depIdxs = []int32{
 	0,  // [0:3] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_rights_rights_proto_init() }
-func file_actors_feature_rights_rights_proto_init() {
-	if File_actors_feature_rights_rights_proto != nil {
+func init() { file_actors_feature_moderation_rights_rights_proto_init() }
+func file_actors_feature_moderation_rights_rights_proto_init() {
+	if File_actors_feature_moderation_rights_rights_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
-	file_actors_feature_rights_rights_proto_msgTypes[1].OneofWrappers = []any{}
+	file_actors_feature_moderation_rights_rights_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_rights_rights_proto_rawDesc), len(file_actors_feature_rights_rights_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_rights_rights_proto_rawDesc), len(file_actors_feature_moderation_rights_rights_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_rights_rights_proto_goTypes,
-		DependencyIndexes: file_actors_feature_rights_rights_proto_depIdxs,
-		EnumInfos:         file_actors_feature_rights_rights_proto_enumTypes,
-		MessageInfos:      file_actors_feature_rights_rights_proto_msgTypes,
+		GoTypes:           file_actors_feature_moderation_rights_rights_proto_goTypes,
+		DependencyIndexes: file_actors_feature_moderation_rights_rights_proto_depIdxs,
+		EnumInfos:         file_actors_feature_moderation_rights_rights_proto_enumTypes,
+		MessageInfos:      file_actors_feature_moderation_rights_rights_proto_msgTypes,
 	}.Build()
-	File_actors_feature_rights_rights_proto = out.File
-	file_actors_feature_rights_rights_proto_goTypes = nil
-	file_actors_feature_rights_rights_proto_depIdxs = nil
+	File_actors_feature_moderation_rights_rights_proto = out.File
+	file_actors_feature_moderation_rights_rights_proto_goTypes = nil
+	file_actors_feature_moderation_rights_rights_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/rooms/rooms.proto
+// source: actors/feature/chats/rooms/rooms.proto
 
 package pb
 
@@ -55,11 +55,11 @@ func (x SendToRoomRequest_Priority) String() string {
 }
 
 func (SendToRoomRequest_Priority) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_rooms_rooms_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_chats_rooms_rooms_proto_enumTypes[0].Descriptor()
 }
 
 func (SendToRoomRequest_Priority) Type() protoreflect.EnumType {
-	return &file_actors_feature_rooms_rooms_proto_enumTypes[0]
+	return &file_actors_feature_chats_rooms_rooms_proto_enumTypes[0]
 }
 
 func (x SendToRoomRequest_Priority) Number() protoreflect.EnumNumber {
@@ -68,7 +68,7 @@ func (x SendToRoomRequest_Priority) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SendToRoomRequest_Priority.Descriptor instead.
 func (SendToRoomRequest_Priority) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{11, 0}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{11, 0}
 }
 
 type RoomStatus_Kind int32
@@ -113,11 +113,11 @@ func (x RoomStatus_Kind) String() string {
 }
 
 func (RoomStatus_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_rooms_rooms_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_chats_rooms_rooms_proto_enumTypes[1].Descriptor()
 }
 
 func (RoomStatus_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_rooms_rooms_proto_enumTypes[1]
+	return &file_actors_feature_chats_rooms_rooms_proto_enumTypes[1]
 }
 
 func (x RoomStatus_Kind) Number() protoreflect.EnumNumber {
@@ -126,7 +126,7 @@ func (x RoomStatus_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RoomStatus_Kind.Descriptor instead.
 func (RoomStatus_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{39, 0}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{39, 0}
 }
 
 // RoomInfo contains the details of a room that all occupants can see.
@@ -144,7 +144,7 @@ type RoomInfo struct {
 
 func (x *RoomInfo) Reset() {
 	*x = RoomInfo{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -156,7 +156,7 @@ func (x *RoomInfo) String() string {
 func (*RoomInfo) ProtoMessage() {}
 
 func (x *RoomInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -169,7 +169,7 @@ func (x *RoomInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomInfo.ProtoReflect.Descriptor instead.
 func (*RoomInfo) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *RoomInfo) GetConversationId() uint64 {
@@ -228,7 +228,7 @@ type CreateRoomRequest struct {
 
 func (x *CreateRoomRequest) Reset() {
 	*x = CreateRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -240,7 +240,7 @@ func (x *CreateRoomRequest) String() string {
 func (*CreateRoomRequest) ProtoMessage() {}
 
 func (x *CreateRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -253,7 +253,7 @@ func (x *CreateRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRoomRequest.ProtoReflect.Descriptor instead.
 func (*CreateRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *CreateRoomRequest) GetRequestId() string {
@@ -300,7 +300,7 @@ type CreateRoomResponse struct {
 
 func (x *CreateRoomResponse) Reset() {
 	*x = CreateRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -312,7 +312,7 @@ func (x *CreateRoomResponse) String() string {
 func (*CreateRoomResponse) ProtoMessage() {}
 
 func (x *CreateRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[2]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -325,7 +325,7 @@ func (x *CreateRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRoomResponse.ProtoReflect.Descriptor instead.
 func (*CreateRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateRoomResponse) GetConversationId() uint64 {
@@ -344,7 +344,7 @@ type GetRoomRequest struct {
 
 func (x *GetRoomRequest) Reset() {
 	*x = GetRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -356,7 +356,7 @@ func (x *GetRoomRequest) String() string {
 func (*GetRoomRequest) ProtoMessage() {}
 
 func (x *GetRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[3]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -369,7 +369,7 @@ func (x *GetRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRoomRequest.ProtoReflect.Descriptor instead.
 func (*GetRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetRoomRequest) GetConversationId() uint64 {
@@ -394,7 +394,7 @@ type GetRoomResponse struct {
 
 func (x *GetRoomResponse) Reset() {
 	*x = GetRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -406,7 +406,7 @@ func (x *GetRoomResponse) String() string {
 func (*GetRoomResponse) ProtoMessage() {}
 
 func (x *GetRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[4]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -419,7 +419,7 @@ func (x *GetRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRoomResponse.ProtoReflect.Descriptor instead.
 func (*GetRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetRoomResponse) GetRoom() *RoomInfo {
@@ -487,7 +487,7 @@ type ChangeRoomRequest struct {
 
 func (x *ChangeRoomRequest) Reset() {
 	*x = ChangeRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -499,7 +499,7 @@ func (x *ChangeRoomRequest) String() string {
 func (*ChangeRoomRequest) ProtoMessage() {}
 
 func (x *ChangeRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[5]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -512,7 +512,7 @@ func (x *ChangeRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRoomRequest.ProtoReflect.Descriptor instead.
 func (*ChangeRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ChangeRoomRequest) GetConversationId() uint64 {
@@ -572,7 +572,7 @@ type ChangeRoomResponse struct {
 
 func (x *ChangeRoomResponse) Reset() {
 	*x = ChangeRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -584,7 +584,7 @@ func (x *ChangeRoomResponse) String() string {
 func (*ChangeRoomResponse) ProtoMessage() {}
 
 func (x *ChangeRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[6]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -597,7 +597,7 @@ func (x *ChangeRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRoomResponse.ProtoReflect.Descriptor instead.
 func (*ChangeRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{6}
 }
 
 type DissolveRoomRequest struct {
@@ -610,7 +610,7 @@ type DissolveRoomRequest struct {
 
 func (x *DissolveRoomRequest) Reset() {
 	*x = DissolveRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -622,7 +622,7 @@ func (x *DissolveRoomRequest) String() string {
 func (*DissolveRoomRequest) ProtoMessage() {}
 
 func (x *DissolveRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[7]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -635,7 +635,7 @@ func (x *DissolveRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveRoomRequest.ProtoReflect.Descriptor instead.
 func (*DissolveRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DissolveRoomRequest) GetConversationId() uint64 {
@@ -660,7 +660,7 @@ type DissolveRoomResponse struct {
 
 func (x *DissolveRoomResponse) Reset() {
 	*x = DissolveRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -672,7 +672,7 @@ func (x *DissolveRoomResponse) String() string {
 func (*DissolveRoomResponse) ProtoMessage() {}
 
 func (x *DissolveRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[8]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -685,7 +685,7 @@ func (x *DissolveRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveRoomResponse.ProtoReflect.Descriptor instead.
 func (*DissolveRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{8}
 }
 
 type OwnRoomsRequest struct {
@@ -698,7 +698,7 @@ type OwnRoomsRequest struct {
 
 func (x *OwnRoomsRequest) Reset() {
 	*x = OwnRoomsRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -710,7 +710,7 @@ func (x *OwnRoomsRequest) String() string {
 func (*OwnRoomsRequest) ProtoMessage() {}
 
 func (x *OwnRoomsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[9]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -723,7 +723,7 @@ func (x *OwnRoomsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnRoomsRequest.ProtoReflect.Descriptor instead.
 func (*OwnRoomsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OwnRoomsRequest) GetCursor() string {
@@ -750,7 +750,7 @@ type OwnRoomsResponse struct {
 
 func (x *OwnRoomsResponse) Reset() {
 	*x = OwnRoomsResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -762,7 +762,7 @@ func (x *OwnRoomsResponse) String() string {
 func (*OwnRoomsResponse) ProtoMessage() {}
 
 func (x *OwnRoomsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[10]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -775,7 +775,7 @@ func (x *OwnRoomsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnRoomsResponse.ProtoReflect.Descriptor instead.
 func (*OwnRoomsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *OwnRoomsResponse) GetRooms() []*GetRoomResponse {
@@ -803,7 +803,7 @@ type SendToRoomRequest struct {
 
 func (x *SendToRoomRequest) Reset() {
 	*x = SendToRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -815,7 +815,7 @@ func (x *SendToRoomRequest) String() string {
 func (*SendToRoomRequest) ProtoMessage() {}
 
 func (x *SendToRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[11]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -828,7 +828,7 @@ func (x *SendToRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendToRoomRequest.ProtoReflect.Descriptor instead.
 func (*SendToRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SendToRoomRequest) GetConversationId() uint64 {
@@ -860,7 +860,7 @@ type SendToRoomResponse struct {
 
 func (x *SendToRoomResponse) Reset() {
 	*x = SendToRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +872,7 @@ func (x *SendToRoomResponse) String() string {
 func (*SendToRoomResponse) ProtoMessage() {}
 
 func (x *SendToRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[12]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +885,7 @@ func (x *SendToRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendToRoomResponse.ProtoReflect.Descriptor instead.
 func (*SendToRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{12}
 }
 
 type RoomPeopleRequest struct {
@@ -899,7 +899,7 @@ type RoomPeopleRequest struct {
 
 func (x *RoomPeopleRequest) Reset() {
 	*x = RoomPeopleRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +911,7 @@ func (x *RoomPeopleRequest) String() string {
 func (*RoomPeopleRequest) ProtoMessage() {}
 
 func (x *RoomPeopleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[13]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +924,7 @@ func (x *RoomPeopleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomPeopleRequest.ProtoReflect.Descriptor instead.
 func (*RoomPeopleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RoomPeopleRequest) GetConversationId() uint64 {
@@ -959,7 +959,7 @@ type RoomPeopleResponse struct {
 
 func (x *RoomPeopleResponse) Reset() {
 	*x = RoomPeopleResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -971,7 +971,7 @@ func (x *RoomPeopleResponse) String() string {
 func (*RoomPeopleResponse) ProtoMessage() {}
 
 func (x *RoomPeopleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[14]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +984,7 @@ func (x *RoomPeopleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomPeopleResponse.ProtoReflect.Descriptor instead.
 func (*RoomPeopleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RoomPeopleResponse) GetPeople() []*RoomStatus {
@@ -1022,7 +1022,7 @@ type SetRoomStatusRequest struct {
 
 func (x *SetRoomStatusRequest) Reset() {
 	*x = SetRoomStatusRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1034,7 @@ func (x *SetRoomStatusRequest) String() string {
 func (*SetRoomStatusRequest) ProtoMessage() {}
 
 func (x *SetRoomStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[15]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1047,7 @@ func (x *SetRoomStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoomStatusRequest.ProtoReflect.Descriptor instead.
 func (*SetRoomStatusRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetRoomStatusRequest) GetConversationId() uint64 {
@@ -1100,7 +1100,7 @@ type SetRoomStatusResponse struct {
 
 func (x *SetRoomStatusResponse) Reset() {
 	*x = SetRoomStatusResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1112,7 +1112,7 @@ func (x *SetRoomStatusResponse) String() string {
 func (*SetRoomStatusResponse) ProtoMessage() {}
 
 func (x *SetRoomStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[16]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1125,7 +1125,7 @@ func (x *SetRoomStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoomStatusResponse.ProtoReflect.Descriptor instead.
 func (*SetRoomStatusResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{16}
 }
 
 type AnswerRoomOfferRequest struct {
@@ -1139,7 +1139,7 @@ type AnswerRoomOfferRequest struct {
 
 func (x *AnswerRoomOfferRequest) Reset() {
 	*x = AnswerRoomOfferRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1151,7 @@ func (x *AnswerRoomOfferRequest) String() string {
 func (*AnswerRoomOfferRequest) ProtoMessage() {}
 
 func (x *AnswerRoomOfferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[17]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1164,7 @@ func (x *AnswerRoomOfferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRoomOfferRequest.ProtoReflect.Descriptor instead.
 func (*AnswerRoomOfferRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AnswerRoomOfferRequest) GetConversationId() uint64 {
@@ -1196,7 +1196,7 @@ type AnswerRoomOfferResponse struct {
 
 func (x *AnswerRoomOfferResponse) Reset() {
 	*x = AnswerRoomOfferResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1208,7 @@ func (x *AnswerRoomOfferResponse) String() string {
 func (*AnswerRoomOfferResponse) ProtoMessage() {}
 
 func (x *AnswerRoomOfferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[18]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1221,7 @@ func (x *AnswerRoomOfferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRoomOfferResponse.ProtoReflect.Descriptor instead.
 func (*AnswerRoomOfferResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{18}
 }
 
 type RoomStatusesRequest struct {
@@ -1235,7 +1235,7 @@ type RoomStatusesRequest struct {
 
 func (x *RoomStatusesRequest) Reset() {
 	*x = RoomStatusesRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1247,7 +1247,7 @@ func (x *RoomStatusesRequest) String() string {
 func (*RoomStatusesRequest) ProtoMessage() {}
 
 func (x *RoomStatusesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[19]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1260,7 @@ func (x *RoomStatusesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomStatusesRequest.ProtoReflect.Descriptor instead.
 func (*RoomStatusesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RoomStatusesRequest) GetConversationId() uint64 {
@@ -1294,7 +1294,7 @@ type RoomStatusesResponse struct {
 
 func (x *RoomStatusesResponse) Reset() {
 	*x = RoomStatusesResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1306,7 +1306,7 @@ func (x *RoomStatusesResponse) String() string {
 func (*RoomStatusesResponse) ProtoMessage() {}
 
 func (x *RoomStatusesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[20]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1319,7 +1319,7 @@ func (x *RoomStatusesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomStatusesResponse.ProtoReflect.Descriptor instead.
 func (*RoomStatusesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RoomStatusesResponse) GetPeople() []*RoomStatus {
@@ -1348,7 +1348,7 @@ type SetRoomAttributeRequest struct {
 
 func (x *SetRoomAttributeRequest) Reset() {
 	*x = SetRoomAttributeRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1360,7 @@ func (x *SetRoomAttributeRequest) String() string {
 func (*SetRoomAttributeRequest) ProtoMessage() {}
 
 func (x *SetRoomAttributeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[21]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1373,7 @@ func (x *SetRoomAttributeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoomAttributeRequest.ProtoReflect.Descriptor instead.
 func (*SetRoomAttributeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetRoomAttributeRequest) GetConversationId() uint64 {
@@ -1412,7 +1412,7 @@ type SetRoomAttributeResponse struct {
 
 func (x *SetRoomAttributeResponse) Reset() {
 	*x = SetRoomAttributeResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1424,7 +1424,7 @@ func (x *SetRoomAttributeResponse) String() string {
 func (*SetRoomAttributeResponse) ProtoMessage() {}
 
 func (x *SetRoomAttributeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[22]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1437,7 +1437,7 @@ func (x *SetRoomAttributeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoomAttributeResponse.ProtoReflect.Descriptor instead.
 func (*SetRoomAttributeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{22}
 }
 
 type RoomAttributesRequest struct {
@@ -1450,7 +1450,7 @@ type RoomAttributesRequest struct {
 
 func (x *RoomAttributesRequest) Reset() {
 	*x = RoomAttributesRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1462,7 @@ func (x *RoomAttributesRequest) String() string {
 func (*RoomAttributesRequest) ProtoMessage() {}
 
 func (x *RoomAttributesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[23]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1475,7 @@ func (x *RoomAttributesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAttributesRequest.ProtoReflect.Descriptor instead.
 func (*RoomAttributesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RoomAttributesRequest) GetConversationId() uint64 {
@@ -1502,7 +1502,7 @@ type RoomAttributesResponse struct {
 
 func (x *RoomAttributesResponse) Reset() {
 	*x = RoomAttributesResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1514,7 +1514,7 @@ func (x *RoomAttributesResponse) String() string {
 func (*RoomAttributesResponse) ProtoMessage() {}
 
 func (x *RoomAttributesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[24]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1527,7 +1527,7 @@ func (x *RoomAttributesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAttributesResponse.ProtoReflect.Descriptor instead.
 func (*RoomAttributesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RoomAttributesResponse) GetAttributes() []*RoomAttribute {
@@ -1554,7 +1554,7 @@ type MayEnterRoomRequest struct {
 
 func (x *MayEnterRoomRequest) Reset() {
 	*x = MayEnterRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1566,7 +1566,7 @@ func (x *MayEnterRoomRequest) String() string {
 func (*MayEnterRoomRequest) ProtoMessage() {}
 
 func (x *MayEnterRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[25]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1579,7 +1579,7 @@ func (x *MayEnterRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayEnterRoomRequest.ProtoReflect.Descriptor instead.
 func (*MayEnterRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MayEnterRoomRequest) GetUserId() string {
@@ -1607,7 +1607,7 @@ type MayEnterRoomResponse struct {
 
 func (x *MayEnterRoomResponse) Reset() {
 	*x = MayEnterRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1619,7 +1619,7 @@ func (x *MayEnterRoomResponse) String() string {
 func (*MayEnterRoomResponse) ProtoMessage() {}
 
 func (x *MayEnterRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[26]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1632,7 +1632,7 @@ func (x *MayEnterRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayEnterRoomResponse.ProtoReflect.Descriptor instead.
 func (*MayEnterRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MayEnterRoomResponse) GetTooYoung() bool {
@@ -1666,7 +1666,7 @@ type IsInRoomRequest struct {
 
 func (x *IsInRoomRequest) Reset() {
 	*x = IsInRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1678,7 +1678,7 @@ func (x *IsInRoomRequest) String() string {
 func (*IsInRoomRequest) ProtoMessage() {}
 
 func (x *IsInRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[27]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1691,7 +1691,7 @@ func (x *IsInRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsInRoomRequest.ProtoReflect.Descriptor instead.
 func (*IsInRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *IsInRoomRequest) GetUserId() string {
@@ -1717,7 +1717,7 @@ type IsInRoomResponse struct {
 
 func (x *IsInRoomResponse) Reset() {
 	*x = IsInRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +1729,7 @@ func (x *IsInRoomResponse) String() string {
 func (*IsInRoomResponse) ProtoMessage() {}
 
 func (x *IsInRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[28]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1742,7 @@ func (x *IsInRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsInRoomResponse.ProtoReflect.Descriptor instead.
 func (*IsInRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *IsInRoomResponse) GetYes() bool {
@@ -1762,7 +1762,7 @@ type ApplyRoomBlockRequest struct {
 
 func (x *ApplyRoomBlockRequest) Reset() {
 	*x = ApplyRoomBlockRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +1774,7 @@ func (x *ApplyRoomBlockRequest) String() string {
 func (*ApplyRoomBlockRequest) ProtoMessage() {}
 
 func (x *ApplyRoomBlockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[29]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +1787,7 @@ func (x *ApplyRoomBlockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRoomBlockRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRoomBlockRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ApplyRoomBlockRequest) GetUserId() string {
@@ -1812,7 +1812,7 @@ type ApplyRoomBlockResponse struct {
 
 func (x *ApplyRoomBlockResponse) Reset() {
 	*x = ApplyRoomBlockResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1824,7 @@ func (x *ApplyRoomBlockResponse) String() string {
 func (*ApplyRoomBlockResponse) ProtoMessage() {}
 
 func (x *ApplyRoomBlockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[30]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1837,7 @@ func (x *ApplyRoomBlockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRoomBlockResponse.ProtoReflect.Descriptor instead.
 func (*ApplyRoomBlockResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{30}
 }
 
 type NoteRoomRequest struct {
@@ -1852,7 +1852,7 @@ type NoteRoomRequest struct {
 
 func (x *NoteRoomRequest) Reset() {
 	*x = NoteRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +1864,7 @@ func (x *NoteRoomRequest) String() string {
 func (*NoteRoomRequest) ProtoMessage() {}
 
 func (x *NoteRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[31]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +1877,7 @@ func (x *NoteRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteRoomRequest.ProtoReflect.Descriptor instead.
 func (*NoteRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NoteRoomRequest) GetUserId() string {
@@ -1916,7 +1916,7 @@ type NoteRoomResponse struct {
 
 func (x *NoteRoomResponse) Reset() {
 	*x = NoteRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1928,7 +1928,7 @@ func (x *NoteRoomResponse) String() string {
 func (*NoteRoomResponse) ProtoMessage() {}
 
 func (x *NoteRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[32]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1941,7 +1941,7 @@ func (x *NoteRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteRoomResponse.ProtoReflect.Descriptor instead.
 func (*NoteRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{32}
 }
 
 // RoomMessage delivers a message to a room's current occupants. It cannot be retrieved later.
@@ -1957,7 +1957,7 @@ type RoomMessage struct {
 
 func (x *RoomMessage) Reset() {
 	*x = RoomMessage{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1969,7 +1969,7 @@ func (x *RoomMessage) String() string {
 func (*RoomMessage) ProtoMessage() {}
 
 func (x *RoomMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[33]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1982,7 +1982,7 @@ func (x *RoomMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomMessage.ProtoReflect.Descriptor instead.
 func (*RoomMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RoomMessage) GetUserId() string {
@@ -2027,7 +2027,7 @@ type RoomOccupancy struct {
 
 func (x *RoomOccupancy) Reset() {
 	*x = RoomOccupancy{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2039,7 +2039,7 @@ func (x *RoomOccupancy) String() string {
 func (*RoomOccupancy) ProtoMessage() {}
 
 func (x *RoomOccupancy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[34]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2052,7 +2052,7 @@ func (x *RoomOccupancy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomOccupancy.ProtoReflect.Descriptor instead.
 func (*RoomOccupancy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RoomOccupancy) GetPeople() uint32 {
@@ -2086,7 +2086,7 @@ type RoomChanged struct {
 
 func (x *RoomChanged) Reset() {
 	*x = RoomChanged{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2098,7 +2098,7 @@ func (x *RoomChanged) String() string {
 func (*RoomChanged) ProtoMessage() {}
 
 func (x *RoomChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[35]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2111,7 +2111,7 @@ func (x *RoomChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomChanged.ProtoReflect.Descriptor instead.
 func (*RoomChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RoomChanged) GetRoom() *RoomInfo {
@@ -2133,7 +2133,7 @@ type RoomAttributeSet struct {
 
 func (x *RoomAttributeSet) Reset() {
 	*x = RoomAttributeSet{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2145,7 +2145,7 @@ func (x *RoomAttributeSet) String() string {
 func (*RoomAttributeSet) ProtoMessage() {}
 
 func (x *RoomAttributeSet) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[36]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2158,7 @@ func (x *RoomAttributeSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAttributeSet.ProtoReflect.Descriptor instead.
 func (*RoomAttributeSet) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RoomAttributeSet) GetKey() string {
@@ -2187,7 +2187,7 @@ type RoomStatusChanged struct {
 
 func (x *RoomStatusChanged) Reset() {
 	*x = RoomStatusChanged{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2199,7 +2199,7 @@ func (x *RoomStatusChanged) String() string {
 func (*RoomStatusChanged) ProtoMessage() {}
 
 func (x *RoomStatusChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[37]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2212,7 +2212,7 @@ func (x *RoomStatusChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomStatusChanged.ProtoReflect.Descriptor instead.
 func (*RoomStatusChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RoomStatusChanged) GetKind() RoomStatus_Kind {
@@ -2248,7 +2248,7 @@ type Room struct {
 
 func (x *Room) Reset() {
 	*x = Room{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2260,7 +2260,7 @@ func (x *Room) String() string {
 func (*Room) ProtoMessage() {}
 
 func (x *Room) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[38]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2273,7 +2273,7 @@ func (x *Room) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Room.ProtoReflect.Descriptor instead.
 func (*Room) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Room) GetOwnerId() string {
@@ -2305,7 +2305,7 @@ type RoomStatus struct {
 
 func (x *RoomStatus) Reset() {
 	*x = RoomStatus{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2317,7 +2317,7 @@ func (x *RoomStatus) String() string {
 func (*RoomStatus) ProtoMessage() {}
 
 func (x *RoomStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[39]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2330,7 +2330,7 @@ func (x *RoomStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomStatus.ProtoReflect.Descriptor instead.
 func (*RoomStatus) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RoomStatus) GetUserId() string {
@@ -2379,7 +2379,7 @@ type RoomAttribute struct {
 
 func (x *RoomAttribute) Reset() {
 	*x = RoomAttribute{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2391,7 @@ func (x *RoomAttribute) String() string {
 func (*RoomAttribute) ProtoMessage() {}
 
 func (x *RoomAttribute) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[40]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2404,7 @@ func (x *RoomAttribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAttribute.ProtoReflect.Descriptor instead.
 func (*RoomAttribute) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RoomAttribute) GetKey() string {
@@ -2431,7 +2431,7 @@ type OwnRoom struct {
 
 func (x *OwnRoom) Reset() {
 	*x = OwnRoom{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[41]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2443,7 +2443,7 @@ func (x *OwnRoom) String() string {
 func (*OwnRoom) ProtoMessage() {}
 
 func (x *OwnRoom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[41]
+	mi := &file_actors_feature_chats_rooms_rooms_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2456,7 +2456,7 @@ func (x *OwnRoom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnRoom.ProtoReflect.Descriptor instead.
 func (*OwnRoom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *OwnRoom) GetRole() Role {
@@ -2466,11 +2466,11 @@ func (x *OwnRoom) GetRole() Role {
 	return Role_ROLE_UNSPECIFIED
 }
 
-var File_actors_feature_rooms_rooms_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_rooms_rooms_proto protoreflect.FileDescriptor
 
-const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
+const file_actors_feature_chats_rooms_rooms_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/rooms/rooms.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a(actors/feature/directory/directory.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xce\x01\n" +
+	"&actors/feature/chats/rooms/rooms.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a1actors/feature/platform/directory/directory.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xce\x01\n" +
 	"\bRoomInfo\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\"\n" +
@@ -2663,20 +2663,20 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x04Note\x12\x18.kith.v1.NoteRoomRequest\x1a\x19.kith.v1.NoteRoomResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_rooms_rooms_proto_rawDescOnce sync.Once
-	file_actors_feature_rooms_rooms_proto_rawDescData []byte
+	file_actors_feature_chats_rooms_rooms_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_rooms_rooms_proto_rawDescData []byte
 )
 
-func file_actors_feature_rooms_rooms_proto_rawDescGZIP() []byte {
-	file_actors_feature_rooms_rooms_proto_rawDescOnce.Do(func() {
-		file_actors_feature_rooms_rooms_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_rooms_rooms_proto_rawDesc), len(file_actors_feature_rooms_rooms_proto_rawDesc)))
+func file_actors_feature_chats_rooms_rooms_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_rooms_rooms_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_rooms_rooms_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_rooms_rooms_proto_rawDesc), len(file_actors_feature_chats_rooms_rooms_proto_rawDesc)))
 	})
-	return file_actors_feature_rooms_rooms_proto_rawDescData
+	return file_actors_feature_chats_rooms_rooms_proto_rawDescData
 }
 
-var file_actors_feature_rooms_rooms_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_rooms_rooms_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
-var file_actors_feature_rooms_rooms_proto_goTypes = []any{
+var file_actors_feature_chats_rooms_rooms_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_chats_rooms_rooms_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_actors_feature_chats_rooms_rooms_proto_goTypes = []any{
 	(SendToRoomRequest_Priority)(0),  // 0: kith.v1.SendToRoomRequest.Priority
 	(RoomStatus_Kind)(0),             // 1: kith.v1.RoomStatus.Kind
 	(*RoomInfo)(nil),                 // 2: kith.v1.RoomInfo
@@ -2727,7 +2727,7 @@ var file_actors_feature_rooms_rooms_proto_goTypes = []any{
 	(*ListRoomsRequest)(nil),         // 47: kith.v1.ListRoomsRequest
 	(*ListRoomsResponse)(nil),        // 48: kith.v1.ListRoomsResponse
 }
-var file_actors_feature_rooms_rooms_proto_depIdxs = []int32{
+var file_actors_feature_chats_rooms_rooms_proto_depIdxs = []int32{
 	44, // 0: kith.v1.RoomInfo.details:type_name -> kith.v1.ChatDetails
 	44, // 1: kith.v1.CreateRoomRequest.details:type_name -> kith.v1.ChatDetails
 	2,  // 2: kith.v1.GetRoomResponse.room:type_name -> kith.v1.RoomInfo
@@ -2793,32 +2793,32 @@ var file_actors_feature_rooms_rooms_proto_depIdxs = []int32{
 	0,  // [0:24] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_rooms_rooms_proto_init() }
-func file_actors_feature_rooms_rooms_proto_init() {
-	if File_actors_feature_rooms_rooms_proto != nil {
+func init() { file_actors_feature_chats_rooms_rooms_proto_init() }
+func file_actors_feature_chats_rooms_rooms_proto_init() {
+	if File_actors_feature_chats_rooms_rooms_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_directory_directory_proto_init()
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_platform_directory_directory_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_rooms_rooms_proto_msgTypes[5].OneofWrappers = []any{}
+	file_actors_feature_chats_rooms_rooms_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_rooms_rooms_proto_rawDesc), len(file_actors_feature_rooms_rooms_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_rooms_rooms_proto_rawDesc), len(file_actors_feature_chats_rooms_rooms_proto_rawDesc)),
 			NumEnums:      2,
 			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_rooms_rooms_proto_goTypes,
-		DependencyIndexes: file_actors_feature_rooms_rooms_proto_depIdxs,
-		EnumInfos:         file_actors_feature_rooms_rooms_proto_enumTypes,
-		MessageInfos:      file_actors_feature_rooms_rooms_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_rooms_rooms_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_rooms_rooms_proto_depIdxs,
+		EnumInfos:         file_actors_feature_chats_rooms_rooms_proto_enumTypes,
+		MessageInfos:      file_actors_feature_chats_rooms_rooms_proto_msgTypes,
 	}.Build()
-	File_actors_feature_rooms_rooms_proto = out.File
-	file_actors_feature_rooms_rooms_proto_goTypes = nil
-	file_actors_feature_rooms_rooms_proto_depIdxs = nil
+	File_actors_feature_chats_rooms_rooms_proto = out.File
+	file_actors_feature_chats_rooms_rooms_proto_goTypes = nil
+	file_actors_feature_chats_rooms_rooms_proto_depIdxs = nil
 }

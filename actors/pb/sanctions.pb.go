@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/sanctions/sanctions.proto
+// source: actors/feature/moderation/sanctions/sanctions.proto
 
 package pb
 
@@ -30,7 +30,7 @@ type ListSanctionsRequest struct {
 
 func (x *ListSanctionsRequest) Reset() {
 	*x = ListSanctionsRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -42,7 +42,7 @@ func (x *ListSanctionsRequest) String() string {
 func (*ListSanctionsRequest) ProtoMessage() {}
 
 func (x *ListSanctionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,7 +55,7 @@ func (x *ListSanctionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSanctionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSanctionsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ListSanctionsRequest) GetCursor() string {
@@ -75,7 +75,7 @@ type ListSanctionsResponse struct {
 
 func (x *ListSanctionsResponse) Reset() {
 	*x = ListSanctionsResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -87,7 +87,7 @@ func (x *ListSanctionsResponse) String() string {
 func (*ListSanctionsResponse) ProtoMessage() {}
 
 func (x *ListSanctionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -100,7 +100,7 @@ func (x *ListSanctionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSanctionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSanctionsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListSanctionsResponse) GetSanctions() []*Sanction {
@@ -130,7 +130,7 @@ type AppealSanctionRequest struct {
 
 func (x *AppealSanctionRequest) Reset() {
 	*x = AppealSanctionRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -142,7 +142,7 @@ func (x *AppealSanctionRequest) String() string {
 func (*AppealSanctionRequest) ProtoMessage() {}
 
 func (x *AppealSanctionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -155,7 +155,7 @@ func (x *AppealSanctionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppealSanctionRequest.ProtoReflect.Descriptor instead.
 func (*AppealSanctionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *AppealSanctionRequest) GetSanctionId() uint64 {
@@ -196,7 +196,7 @@ type AppealSanctionResponse struct {
 
 func (x *AppealSanctionResponse) Reset() {
 	*x = AppealSanctionResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -208,7 +208,7 @@ func (x *AppealSanctionResponse) String() string {
 func (*AppealSanctionResponse) ProtoMessage() {}
 
 func (x *AppealSanctionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -221,7 +221,7 @@ func (x *AppealSanctionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppealSanctionResponse.ProtoReflect.Descriptor instead.
 func (*AppealSanctionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *AppealSanctionResponse) GetCaseId() uint64 {
@@ -248,7 +248,7 @@ type SanctionHistoryRequest struct {
 
 func (x *SanctionHistoryRequest) Reset() {
 	*x = SanctionHistoryRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -260,7 +260,7 @@ func (x *SanctionHistoryRequest) String() string {
 func (*SanctionHistoryRequest) ProtoMessage() {}
 
 func (x *SanctionHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -273,7 +273,7 @@ func (x *SanctionHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SanctionHistoryRequest.ProtoReflect.Descriptor instead.
 func (*SanctionHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SanctionHistoryRequest) GetCaseId() uint64 {
@@ -302,7 +302,7 @@ type LiftSanctionRequest struct {
 
 func (x *LiftSanctionRequest) Reset() {
 	*x = LiftSanctionRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -314,7 +314,7 @@ func (x *LiftSanctionRequest) String() string {
 func (*LiftSanctionRequest) ProtoMessage() {}
 
 func (x *LiftSanctionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -327,7 +327,7 @@ func (x *LiftSanctionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiftSanctionRequest.ProtoReflect.Descriptor instead.
 func (*LiftSanctionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LiftSanctionRequest) GetCaseId() uint64 {
@@ -366,7 +366,7 @@ type LiftSanctionResponse struct {
 
 func (x *LiftSanctionResponse) Reset() {
 	*x = LiftSanctionResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -378,7 +378,7 @@ func (x *LiftSanctionResponse) String() string {
 func (*LiftSanctionResponse) ProtoMessage() {}
 
 func (x *LiftSanctionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -391,7 +391,7 @@ func (x *LiftSanctionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiftSanctionResponse.ProtoReflect.Descriptor instead.
 func (*LiftSanctionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{6}
 }
 
 type ImposeSanctionRequest struct {
@@ -403,7 +403,7 @@ type ImposeSanctionRequest struct {
 
 func (x *ImposeSanctionRequest) Reset() {
 	*x = ImposeSanctionRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -415,7 +415,7 @@ func (x *ImposeSanctionRequest) String() string {
 func (*ImposeSanctionRequest) ProtoMessage() {}
 
 func (x *ImposeSanctionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -428,7 +428,7 @@ func (x *ImposeSanctionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImposeSanctionRequest.ProtoReflect.Descriptor instead.
 func (*ImposeSanctionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ImposeSanctionRequest) GetSanction() *Sanction {
@@ -446,7 +446,7 @@ type ImposeSanctionResponse struct {
 
 func (x *ImposeSanctionResponse) Reset() {
 	*x = ImposeSanctionResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -458,7 +458,7 @@ func (x *ImposeSanctionResponse) String() string {
 func (*ImposeSanctionResponse) ProtoMessage() {}
 
 func (x *ImposeSanctionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -471,7 +471,7 @@ func (x *ImposeSanctionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImposeSanctionResponse.ProtoReflect.Descriptor instead.
 func (*ImposeSanctionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{8}
 }
 
 type MarkSanctionLiftedRequest struct {
@@ -484,7 +484,7 @@ type MarkSanctionLiftedRequest struct {
 
 func (x *MarkSanctionLiftedRequest) Reset() {
 	*x = MarkSanctionLiftedRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -496,7 +496,7 @@ func (x *MarkSanctionLiftedRequest) String() string {
 func (*MarkSanctionLiftedRequest) ProtoMessage() {}
 
 func (x *MarkSanctionLiftedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -509,7 +509,7 @@ func (x *MarkSanctionLiftedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkSanctionLiftedRequest.ProtoReflect.Descriptor instead.
 func (*MarkSanctionLiftedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MarkSanctionLiftedRequest) GetSanctionId() uint64 {
@@ -535,7 +535,7 @@ type ExpireSanctionRequest struct {
 
 func (x *ExpireSanctionRequest) Reset() {
 	*x = ExpireSanctionRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -547,7 +547,7 @@ func (x *ExpireSanctionRequest) String() string {
 func (*ExpireSanctionRequest) ProtoMessage() {}
 
 func (x *ExpireSanctionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -560,7 +560,7 @@ func (x *ExpireSanctionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireSanctionRequest.ProtoReflect.Descriptor instead.
 func (*ExpireSanctionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ExpireSanctionRequest) GetSanctionId() uint64 {
@@ -578,7 +578,7 @@ type ExpireSanctionResponse struct {
 
 func (x *ExpireSanctionResponse) Reset() {
 	*x = ExpireSanctionResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -590,7 +590,7 @@ func (x *ExpireSanctionResponse) String() string {
 func (*ExpireSanctionResponse) ProtoMessage() {}
 
 func (x *ExpireSanctionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -603,7 +603,7 @@ func (x *ExpireSanctionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireSanctionResponse.ProtoReflect.Descriptor instead.
 func (*ExpireSanctionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{11}
 }
 
 type FindSanctionRequest struct {
@@ -616,7 +616,7 @@ type FindSanctionRequest struct {
 
 func (x *FindSanctionRequest) Reset() {
 	*x = FindSanctionRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +628,7 @@ func (x *FindSanctionRequest) String() string {
 func (*FindSanctionRequest) ProtoMessage() {}
 
 func (x *FindSanctionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +641,7 @@ func (x *FindSanctionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindSanctionRequest.ProtoReflect.Descriptor instead.
 func (*FindSanctionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FindSanctionRequest) GetUserId() string {
@@ -668,7 +668,7 @@ type UserSanctionsRequest struct {
 
 func (x *UserSanctionsRequest) Reset() {
 	*x = UserSanctionsRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -680,7 +680,7 @@ func (x *UserSanctionsRequest) String() string {
 func (*UserSanctionsRequest) ProtoMessage() {}
 
 func (x *UserSanctionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -693,7 +693,7 @@ func (x *UserSanctionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserSanctionsRequest.ProtoReflect.Descriptor instead.
 func (*UserSanctionsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UserSanctionsRequest) GetUserId() string {
@@ -720,7 +720,7 @@ type AppealedCaseRequest struct {
 
 func (x *AppealedCaseRequest) Reset() {
 	*x = AppealedCaseRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +732,7 @@ func (x *AppealedCaseRequest) String() string {
 func (*AppealedCaseRequest) ProtoMessage() {}
 
 func (x *AppealedCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +745,7 @@ func (x *AppealedCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppealedCaseRequest.ProtoReflect.Descriptor instead.
 func (*AppealedCaseRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AppealedCaseRequest) GetCaseId() uint64 {
@@ -773,7 +773,7 @@ type AppealedCaseResponse struct {
 
 func (x *AppealedCaseResponse) Reset() {
 	*x = AppealedCaseResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +785,7 @@ func (x *AppealedCaseResponse) String() string {
 func (*AppealedCaseResponse) ProtoMessage() {}
 
 func (x *AppealedCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +798,7 @@ func (x *AppealedCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppealedCaseResponse.ProtoReflect.Descriptor instead.
 func (*AppealedCaseResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AppealedCaseResponse) GetFirstReviewer() string {
@@ -832,7 +832,7 @@ type AppealReviewersRequest struct {
 
 func (x *AppealReviewersRequest) Reset() {
 	*x = AppealReviewersRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +844,7 @@ func (x *AppealReviewersRequest) String() string {
 func (*AppealReviewersRequest) ProtoMessage() {}
 
 func (x *AppealReviewersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +857,7 @@ func (x *AppealReviewersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppealReviewersRequest.ProtoReflect.Descriptor instead.
 func (*AppealReviewersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AppealReviewersRequest) GetConversationId() uint64 {
@@ -884,7 +884,7 @@ type AppealReviewersResponse struct {
 
 func (x *AppealReviewersResponse) Reset() {
 	*x = AppealReviewersResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -896,7 +896,7 @@ func (x *AppealReviewersResponse) String() string {
 func (*AppealReviewersResponse) ProtoMessage() {}
 
 func (x *AppealReviewersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +909,7 @@ func (x *AppealReviewersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppealReviewersResponse.ProtoReflect.Descriptor instead.
 func (*AppealReviewersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AppealReviewersResponse) GetFirstReviewer() string {
@@ -934,7 +934,7 @@ type CloseAppealRequest struct {
 
 func (x *CloseAppealRequest) Reset() {
 	*x = CloseAppealRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -946,7 +946,7 @@ func (x *CloseAppealRequest) String() string {
 func (*CloseAppealRequest) ProtoMessage() {}
 
 func (x *CloseAppealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -959,7 +959,7 @@ func (x *CloseAppealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseAppealRequest.ProtoReflect.Descriptor instead.
 func (*CloseAppealRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{18}
 }
 
 type CloseAppealResponse struct {
@@ -970,7 +970,7 @@ type CloseAppealResponse struct {
 
 func (x *CloseAppealResponse) Reset() {
 	*x = CloseAppealResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -982,7 +982,7 @@ func (x *CloseAppealResponse) String() string {
 func (*CloseAppealResponse) ProtoMessage() {}
 
 func (x *CloseAppealResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -995,7 +995,7 @@ func (x *CloseAppealResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseAppealResponse.ProtoReflect.Descriptor instead.
 func (*CloseAppealResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{19}
 }
 
 type SetDelistedRequest struct {
@@ -1008,7 +1008,7 @@ type SetDelistedRequest struct {
 
 func (x *SetDelistedRequest) Reset() {
 	*x = SetDelistedRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1020,7 @@ func (x *SetDelistedRequest) String() string {
 func (*SetDelistedRequest) ProtoMessage() {}
 
 func (x *SetDelistedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1033,7 @@ func (x *SetDelistedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDelistedRequest.ProtoReflect.Descriptor instead.
 func (*SetDelistedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetDelistedRequest) GetCaseId() uint64 {
@@ -1058,7 +1058,7 @@ type SetDelistedResponse struct {
 
 func (x *SetDelistedResponse) Reset() {
 	*x = SetDelistedResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1070,7 +1070,7 @@ func (x *SetDelistedResponse) String() string {
 func (*SetDelistedResponse) ProtoMessage() {}
 
 func (x *SetDelistedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1083,7 +1083,7 @@ func (x *SetDelistedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDelistedResponse.ProtoReflect.Descriptor instead.
 func (*SetDelistedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{21}
 }
 
 type CheckPrivateRequest struct {
@@ -1095,7 +1095,7 @@ type CheckPrivateRequest struct {
 
 func (x *CheckPrivateRequest) Reset() {
 	*x = CheckPrivateRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1107,7 +1107,7 @@ func (x *CheckPrivateRequest) String() string {
 func (*CheckPrivateRequest) ProtoMessage() {}
 
 func (x *CheckPrivateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1120,7 +1120,7 @@ func (x *CheckPrivateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckPrivateRequest.ProtoReflect.Descriptor instead.
 func (*CheckPrivateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CheckPrivateRequest) GetConversationId() uint64 {
@@ -1139,7 +1139,7 @@ type CheckContactRequest struct {
 
 func (x *CheckContactRequest) Reset() {
 	*x = CheckContactRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1151,7 @@ func (x *CheckContactRequest) String() string {
 func (*CheckContactRequest) ProtoMessage() {}
 
 func (x *CheckContactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1164,7 @@ func (x *CheckContactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckContactRequest.ProtoReflect.Descriptor instead.
 func (*CheckContactRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CheckContactRequest) GetUserId() string {
@@ -1182,7 +1182,7 @@ type LimitCheckResponse struct {
 
 func (x *LimitCheckResponse) Reset() {
 	*x = LimitCheckResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1194,7 @@ func (x *LimitCheckResponse) String() string {
 func (*LimitCheckResponse) ProtoMessage() {}
 
 func (x *LimitCheckResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1207,7 @@ func (x *LimitCheckResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitCheckResponse.ProtoReflect.Descriptor instead.
 func (*LimitCheckResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{24}
 }
 
 // SanctionImposed is sent to a user who receives a sanction. It omits the statement.
@@ -1220,7 +1220,7 @@ type SanctionImposed struct {
 
 func (x *SanctionImposed) Reset() {
 	*x = SanctionImposed{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1232,7 +1232,7 @@ func (x *SanctionImposed) String() string {
 func (*SanctionImposed) ProtoMessage() {}
 
 func (x *SanctionImposed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1245,7 +1245,7 @@ func (x *SanctionImposed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SanctionImposed.ProtoReflect.Descriptor instead.
 func (*SanctionImposed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SanctionImposed) GetSanction() *Sanction {
@@ -1265,7 +1265,7 @@ type SanctionLifted struct {
 
 func (x *SanctionLifted) Reset() {
 	*x = SanctionLifted{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1277,7 @@ func (x *SanctionLifted) String() string {
 func (*SanctionLifted) ProtoMessage() {}
 
 func (x *SanctionLifted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1290,7 @@ func (x *SanctionLifted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SanctionLifted.ProtoReflect.Descriptor instead.
 func (*SanctionLifted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SanctionLifted) GetSanction() *Sanction {
@@ -1311,7 +1311,7 @@ type AccountLimitChanged struct {
 
 func (x *AccountLimitChanged) Reset() {
 	*x = AccountLimitChanged{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1323,7 +1323,7 @@ func (x *AccountLimitChanged) String() string {
 func (*AccountLimitChanged) ProtoMessage() {}
 
 func (x *AccountLimitChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1336,7 +1336,7 @@ func (x *AccountLimitChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountLimitChanged.ProtoReflect.Descriptor instead.
 func (*AccountLimitChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AccountLimitChanged) GetLimited() bool {
@@ -1346,11 +1346,11 @@ func (x *AccountLimitChanged) GetLimited() bool {
 	return false
 }
 
-var File_actors_feature_sanctions_sanctions_proto protoreflect.FileDescriptor
+var File_actors_feature_moderation_sanctions_sanctions_proto protoreflect.FileDescriptor
 
-const file_actors_feature_sanctions_sanctions_proto_rawDesc = "" +
+const file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/sanctions/sanctions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\".\n" +
+	"3actors/feature/moderation/sanctions/sanctions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\".\n" +
 	"\x14ListSanctionsRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"`\n" +
 	"\x15ListSanctionsResponse\x12/\n" +
@@ -1458,19 +1458,19 @@ const file_actors_feature_sanctions_sanctions_proto_rawDesc = "" +
 	"\fappeal state\x1a%состояние апелляции\"\f申诉状态Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_sanctions_sanctions_proto_rawDescOnce sync.Once
-	file_actors_feature_sanctions_sanctions_proto_rawDescData []byte
+	file_actors_feature_moderation_sanctions_sanctions_proto_rawDescOnce sync.Once
+	file_actors_feature_moderation_sanctions_sanctions_proto_rawDescData []byte
 )
 
-func file_actors_feature_sanctions_sanctions_proto_rawDescGZIP() []byte {
-	file_actors_feature_sanctions_sanctions_proto_rawDescOnce.Do(func() {
-		file_actors_feature_sanctions_sanctions_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_sanctions_sanctions_proto_rawDesc), len(file_actors_feature_sanctions_sanctions_proto_rawDesc)))
+func file_actors_feature_moderation_sanctions_sanctions_proto_rawDescGZIP() []byte {
+	file_actors_feature_moderation_sanctions_sanctions_proto_rawDescOnce.Do(func() {
+		file_actors_feature_moderation_sanctions_sanctions_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc), len(file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc)))
 	})
-	return file_actors_feature_sanctions_sanctions_proto_rawDescData
+	return file_actors_feature_moderation_sanctions_sanctions_proto_rawDescData
 }
 
-var file_actors_feature_sanctions_sanctions_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
-var file_actors_feature_sanctions_sanctions_proto_goTypes = []any{
+var file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_actors_feature_moderation_sanctions_sanctions_proto_goTypes = []any{
 	(*ListSanctionsRequest)(nil),      // 0: kith.v1.ListSanctionsRequest
 	(*ListSanctionsResponse)(nil),     // 1: kith.v1.ListSanctionsResponse
 	(*AppealSanctionRequest)(nil),     // 2: kith.v1.AppealSanctionRequest
@@ -1502,7 +1502,7 @@ var file_actors_feature_sanctions_sanctions_proto_goTypes = []any{
 	(*Sanction)(nil),                  // 28: kith.v1.Sanction
 	(*CaseEntry)(nil),                 // 29: kith.v1.CaseEntry
 }
-var file_actors_feature_sanctions_sanctions_proto_depIdxs = []int32{
+var file_actors_feature_moderation_sanctions_sanctions_proto_depIdxs = []int32{
 	28, // 0: kith.v1.ListSanctionsResponse.sanctions:type_name -> kith.v1.Sanction
 	28, // 1: kith.v1.ImposeSanctionRequest.sanction:type_name -> kith.v1.Sanction
 	29, // 2: kith.v1.AppealedCaseResponse.evidence:type_name -> kith.v1.CaseEntry
@@ -1545,9 +1545,9 @@ var file_actors_feature_sanctions_sanctions_proto_depIdxs = []int32{
 	0,  // [0:5] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_sanctions_sanctions_proto_init() }
-func file_actors_feature_sanctions_sanctions_proto_init() {
-	if File_actors_feature_sanctions_sanctions_proto != nil {
+func init() { file_actors_feature_moderation_sanctions_sanctions_proto_init() }
+func file_actors_feature_moderation_sanctions_sanctions_proto_init() {
+	if File_actors_feature_moderation_sanctions_sanctions_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1556,17 +1556,17 @@ func file_actors_feature_sanctions_sanctions_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_sanctions_sanctions_proto_rawDesc), len(file_actors_feature_sanctions_sanctions_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc), len(file_actors_feature_moderation_sanctions_sanctions_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_sanctions_sanctions_proto_goTypes,
-		DependencyIndexes: file_actors_feature_sanctions_sanctions_proto_depIdxs,
-		MessageInfos:      file_actors_feature_sanctions_sanctions_proto_msgTypes,
+		GoTypes:           file_actors_feature_moderation_sanctions_sanctions_proto_goTypes,
+		DependencyIndexes: file_actors_feature_moderation_sanctions_sanctions_proto_depIdxs,
+		MessageInfos:      file_actors_feature_moderation_sanctions_sanctions_proto_msgTypes,
 	}.Build()
-	File_actors_feature_sanctions_sanctions_proto = out.File
-	file_actors_feature_sanctions_sanctions_proto_goTypes = nil
-	file_actors_feature_sanctions_sanctions_proto_depIdxs = nil
+	File_actors_feature_moderation_sanctions_sanctions_proto = out.File
+	file_actors_feature_moderation_sanctions_sanctions_proto_goTypes = nil
+	file_actors_feature_moderation_sanctions_sanctions_proto_depIdxs = nil
 }

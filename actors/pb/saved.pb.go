@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/saved/saved.proto
+// source: actors/feature/chats/saved/saved.proto
 
 package pb
 
@@ -30,7 +30,7 @@ type OpenSavedMessagesRequest struct {
 
 func (x *OpenSavedMessagesRequest) Reset() {
 	*x = OpenSavedMessagesRequest{}
-	mi := &file_actors_feature_saved_saved_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_saved_saved_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -42,7 +42,7 @@ func (x *OpenSavedMessagesRequest) String() string {
 func (*OpenSavedMessagesRequest) ProtoMessage() {}
 
 func (x *OpenSavedMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_saved_saved_proto_msgTypes[0]
+	mi := &file_actors_feature_chats_saved_saved_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,7 +55,7 @@ func (x *OpenSavedMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSavedMessagesRequest.ProtoReflect.Descriptor instead.
 func (*OpenSavedMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_saved_saved_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_chats_saved_saved_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *OpenSavedMessagesRequest) GetRequestId() string {
@@ -74,7 +74,7 @@ type OpenSavedMessagesResponse struct {
 
 func (x *OpenSavedMessagesResponse) Reset() {
 	*x = OpenSavedMessagesResponse{}
-	mi := &file_actors_feature_saved_saved_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_saved_saved_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -86,7 +86,7 @@ func (x *OpenSavedMessagesResponse) String() string {
 func (*OpenSavedMessagesResponse) ProtoMessage() {}
 
 func (x *OpenSavedMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_saved_saved_proto_msgTypes[1]
+	mi := &file_actors_feature_chats_saved_saved_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -99,7 +99,7 @@ func (x *OpenSavedMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSavedMessagesResponse.ProtoReflect.Descriptor instead.
 func (*OpenSavedMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_saved_saved_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_chats_saved_saved_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *OpenSavedMessagesResponse) GetConversationId() uint64 {
@@ -109,11 +109,11 @@ func (x *OpenSavedMessagesResponse) GetConversationId() uint64 {
 	return 0
 }
 
-var File_actors_feature_saved_saved_proto protoreflect.FileDescriptor
+var File_actors_feature_chats_saved_saved_proto protoreflect.FileDescriptor
 
-const file_actors_feature_saved_saved_proto_rawDesc = "" +
+const file_actors_feature_chats_saved_saved_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/saved/saved.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"9\n" +
+	"&actors/feature/chats/saved/saved.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"9\n" +
 	"\x18OpenSavedMessagesRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"D\n" +
@@ -125,23 +125,23 @@ const file_actors_feature_saved_saved_proto_rawDesc = "" +
 	"\x0etitle of saved\x12\x0eSaved Messages\x1a\x12Избранное\"\t收藏夹Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_saved_saved_proto_rawDescOnce sync.Once
-	file_actors_feature_saved_saved_proto_rawDescData []byte
+	file_actors_feature_chats_saved_saved_proto_rawDescOnce sync.Once
+	file_actors_feature_chats_saved_saved_proto_rawDescData []byte
 )
 
-func file_actors_feature_saved_saved_proto_rawDescGZIP() []byte {
-	file_actors_feature_saved_saved_proto_rawDescOnce.Do(func() {
-		file_actors_feature_saved_saved_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_saved_saved_proto_rawDesc), len(file_actors_feature_saved_saved_proto_rawDesc)))
+func file_actors_feature_chats_saved_saved_proto_rawDescGZIP() []byte {
+	file_actors_feature_chats_saved_saved_proto_rawDescOnce.Do(func() {
+		file_actors_feature_chats_saved_saved_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_chats_saved_saved_proto_rawDesc), len(file_actors_feature_chats_saved_saved_proto_rawDesc)))
 	})
-	return file_actors_feature_saved_saved_proto_rawDescData
+	return file_actors_feature_chats_saved_saved_proto_rawDescData
 }
 
-var file_actors_feature_saved_saved_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
-var file_actors_feature_saved_saved_proto_goTypes = []any{
+var file_actors_feature_chats_saved_saved_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_actors_feature_chats_saved_saved_proto_goTypes = []any{
 	(*OpenSavedMessagesRequest)(nil),  // 0: kith.v1.OpenSavedMessagesRequest
 	(*OpenSavedMessagesResponse)(nil), // 1: kith.v1.OpenSavedMessagesResponse
 }
-var file_actors_feature_saved_saved_proto_depIdxs = []int32{
+var file_actors_feature_chats_saved_saved_proto_depIdxs = []int32{
 	0, // 0: kith.v1.SavedMessages.Open:input_type -> kith.v1.OpenSavedMessagesRequest
 	1, // 1: kith.v1.SavedMessages.Open:output_type -> kith.v1.OpenSavedMessagesResponse
 	1, // [1:2] is the sub-list for method output_type
@@ -151,9 +151,9 @@ var file_actors_feature_saved_saved_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_saved_saved_proto_init() }
-func file_actors_feature_saved_saved_proto_init() {
-	if File_actors_feature_saved_saved_proto != nil {
+func init() { file_actors_feature_chats_saved_saved_proto_init() }
+func file_actors_feature_chats_saved_saved_proto_init() {
+	if File_actors_feature_chats_saved_saved_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -161,17 +161,17 @@ func file_actors_feature_saved_saved_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_saved_saved_proto_rawDesc), len(file_actors_feature_saved_saved_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_chats_saved_saved_proto_rawDesc), len(file_actors_feature_chats_saved_saved_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   2,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_saved_saved_proto_goTypes,
-		DependencyIndexes: file_actors_feature_saved_saved_proto_depIdxs,
-		MessageInfos:      file_actors_feature_saved_saved_proto_msgTypes,
+		GoTypes:           file_actors_feature_chats_saved_saved_proto_goTypes,
+		DependencyIndexes: file_actors_feature_chats_saved_saved_proto_depIdxs,
+		MessageInfos:      file_actors_feature_chats_saved_saved_proto_msgTypes,
 	}.Build()
-	File_actors_feature_saved_saved_proto = out.File
-	file_actors_feature_saved_saved_proto_goTypes = nil
-	file_actors_feature_saved_saved_proto_depIdxs = nil
+	File_actors_feature_chats_saved_saved_proto = out.File
+	file_actors_feature_chats_saved_saved_proto_goTypes = nil
+	file_actors_feature_chats_saved_saved_proto_depIdxs = nil
 }

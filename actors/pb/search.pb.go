@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/search/search.proto
+// source: actors/feature/messaging/search/search.proto
 
 package pb
 
@@ -66,11 +66,11 @@ func (x SearchFilter_Kind) String() string {
 }
 
 func (SearchFilter_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_search_search_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_messaging_search_search_proto_enumTypes[0].Descriptor()
 }
 
 func (SearchFilter_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_search_search_proto_enumTypes[0]
+	return &file_actors_feature_messaging_search_search_proto_enumTypes[0]
 }
 
 func (x SearchFilter_Kind) Number() protoreflect.EnumNumber {
@@ -79,7 +79,7 @@ func (x SearchFilter_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SearchFilter_Kind.Descriptor instead.
 func (SearchFilter_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{0, 0}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{0, 0}
 }
 
 // SearchFilter selects the messages that match all of its fields. At least one of `words`, `from` and
@@ -105,7 +105,7 @@ type SearchFilter struct {
 
 func (x *SearchFilter) Reset() {
 	*x = SearchFilter{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -117,7 +117,7 @@ func (x *SearchFilter) String() string {
 func (*SearchFilter) ProtoMessage() {}
 
 func (x *SearchFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -130,7 +130,7 @@ func (x *SearchFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchFilter.ProtoReflect.Descriptor instead.
 func (*SearchFilter) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SearchFilter) GetWords() string {
@@ -186,7 +186,7 @@ type SearchMessagesRequest struct {
 
 func (x *SearchMessagesRequest) Reset() {
 	*x = SearchMessagesRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -198,7 +198,7 @@ func (x *SearchMessagesRequest) String() string {
 func (*SearchMessagesRequest) ProtoMessage() {}
 
 func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -211,7 +211,7 @@ func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesRequest.ProtoReflect.Descriptor instead.
 func (*SearchMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *SearchMessagesRequest) GetFilter() *SearchFilter {
@@ -248,7 +248,7 @@ type SearchWithinRequest struct {
 
 func (x *SearchWithinRequest) Reset() {
 	*x = SearchWithinRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -260,7 +260,7 @@ func (x *SearchWithinRequest) String() string {
 func (*SearchWithinRequest) ProtoMessage() {}
 
 func (x *SearchWithinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -273,7 +273,7 @@ func (x *SearchWithinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchWithinRequest.ProtoReflect.Descriptor instead.
 func (*SearchWithinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SearchWithinRequest) GetConversationId() uint64 {
@@ -321,7 +321,7 @@ type SearchMessagesResponse struct {
 
 func (x *SearchMessagesResponse) Reset() {
 	*x = SearchMessagesResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -333,7 +333,7 @@ func (x *SearchMessagesResponse) String() string {
 func (*SearchMessagesResponse) ProtoMessage() {}
 
 func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -346,7 +346,7 @@ func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesResponse.ProtoReflect.Descriptor instead.
 func (*SearchMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SearchMessagesResponse) GetFound() []*FoundMessage {
@@ -408,7 +408,7 @@ type FoundMessage struct {
 
 func (x *FoundMessage) Reset() {
 	*x = FoundMessage{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -420,7 +420,7 @@ func (x *FoundMessage) String() string {
 func (*FoundMessage) ProtoMessage() {}
 
 func (x *FoundMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -433,7 +433,7 @@ func (x *FoundMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundMessage.ProtoReflect.Descriptor instead.
 func (*FoundMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FoundMessage) GetConversationId() uint64 {
@@ -531,7 +531,7 @@ type FoundWord struct {
 
 func (x *FoundWord) Reset() {
 	*x = FoundWord{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -543,7 +543,7 @@ func (x *FoundWord) String() string {
 func (*FoundWord) ProtoMessage() {}
 
 func (x *FoundWord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -556,7 +556,7 @@ func (x *FoundWord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundWord.ProtoReflect.Descriptor instead.
 func (*FoundWord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FoundWord) GetOffset() uint32 {
@@ -583,7 +583,7 @@ type SearchNamesRequest struct {
 
 func (x *SearchNamesRequest) Reset() {
 	*x = SearchNamesRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -595,7 +595,7 @@ func (x *SearchNamesRequest) String() string {
 func (*SearchNamesRequest) ProtoMessage() {}
 
 func (x *SearchNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -608,7 +608,7 @@ func (x *SearchNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchNamesRequest.ProtoReflect.Descriptor instead.
 func (*SearchNamesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SearchNamesRequest) GetWords() string {
@@ -636,7 +636,7 @@ type SearchNamesResponse struct {
 
 func (x *SearchNamesResponse) Reset() {
 	*x = SearchNamesResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -648,7 +648,7 @@ func (x *SearchNamesResponse) String() string {
 func (*SearchNamesResponse) ProtoMessage() {}
 
 func (x *SearchNamesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -661,7 +661,7 @@ func (x *SearchNamesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchNamesResponse.ProtoReflect.Descriptor instead.
 func (*SearchNamesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SearchNamesResponse) GetPeople() []*PersonItem {
@@ -699,7 +699,7 @@ type FoundConversation struct {
 
 func (x *FoundConversation) Reset() {
 	*x = FoundConversation{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +711,7 @@ func (x *FoundConversation) String() string {
 func (*FoundConversation) ProtoMessage() {}
 
 func (x *FoundConversation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +724,7 @@ func (x *FoundConversation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundConversation.ProtoReflect.Descriptor instead.
 func (*FoundConversation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FoundConversation) GetConversationId() uint64 {
@@ -773,7 +773,7 @@ type SearchMembersRequest struct {
 
 func (x *SearchMembersRequest) Reset() {
 	*x = SearchMembersRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +785,7 @@ func (x *SearchMembersRequest) String() string {
 func (*SearchMembersRequest) ProtoMessage() {}
 
 func (x *SearchMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +798,7 @@ func (x *SearchMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMembersRequest.ProtoReflect.Descriptor instead.
 func (*SearchMembersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SearchMembersRequest) GetConversationId() uint64 {
@@ -832,7 +832,7 @@ type SearchMembersResponse struct {
 
 func (x *SearchMembersResponse) Reset() {
 	*x = SearchMembersResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +844,7 @@ func (x *SearchMembersResponse) String() string {
 func (*SearchMembersResponse) ProtoMessage() {}
 
 func (x *SearchMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +857,7 @@ func (x *SearchMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMembersResponse.ProtoReflect.Descriptor instead.
 func (*SearchMembersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SearchMembersResponse) GetPeople() []*PersonItem {
@@ -882,7 +882,7 @@ type FrequentRequest struct {
 
 func (x *FrequentRequest) Reset() {
 	*x = FrequentRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -894,7 +894,7 @@ func (x *FrequentRequest) String() string {
 func (*FrequentRequest) ProtoMessage() {}
 
 func (x *FrequentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -907,7 +907,7 @@ func (x *FrequentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FrequentRequest.ProtoReflect.Descriptor instead.
 func (*FrequentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{11}
 }
 
 type FrequentResponse struct {
@@ -922,7 +922,7 @@ type FrequentResponse struct {
 
 func (x *FrequentResponse) Reset() {
 	*x = FrequentResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +934,7 @@ func (x *FrequentResponse) String() string {
 func (*FrequentResponse) ProtoMessage() {}
 
 func (x *FrequentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +947,7 @@ func (x *FrequentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FrequentResponse.ProtoReflect.Descriptor instead.
 func (*FrequentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FrequentResponse) GetPeople() []*FrequentDialog {
@@ -981,7 +981,7 @@ type FrequentDialog struct {
 
 func (x *FrequentDialog) Reset() {
 	*x = FrequentDialog{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -993,7 +993,7 @@ func (x *FrequentDialog) String() string {
 func (*FrequentDialog) ProtoMessage() {}
 
 func (x *FrequentDialog) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1006,7 +1006,7 @@ func (x *FrequentDialog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FrequentDialog.ProtoReflect.Descriptor instead.
 func (*FrequentDialog) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FrequentDialog) GetConversationId() uint64 {
@@ -1033,7 +1033,7 @@ type SetFrequentRequest struct {
 
 func (x *SetFrequentRequest) Reset() {
 	*x = SetFrequentRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1045,7 @@ func (x *SetFrequentRequest) String() string {
 func (*SetFrequentRequest) ProtoMessage() {}
 
 func (x *SetFrequentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1058,7 @@ func (x *SetFrequentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFrequentRequest.ProtoReflect.Descriptor instead.
 func (*SetFrequentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetFrequentRequest) GetRequestId() string {
@@ -1083,7 +1083,7 @@ type SetFrequentResponse struct {
 
 func (x *SetFrequentResponse) Reset() {
 	*x = SetFrequentResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1095,7 @@ func (x *SetFrequentResponse) String() string {
 func (*SetFrequentResponse) ProtoMessage() {}
 
 func (x *SetFrequentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1108,7 @@ func (x *SetFrequentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFrequentResponse.ProtoReflect.Descriptor instead.
 func (*SetFrequentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{15}
 }
 
 type ForgetFrequentRequest struct {
@@ -1121,7 +1121,7 @@ type ForgetFrequentRequest struct {
 
 func (x *ForgetFrequentRequest) Reset() {
 	*x = ForgetFrequentRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1133,7 +1133,7 @@ func (x *ForgetFrequentRequest) String() string {
 func (*ForgetFrequentRequest) ProtoMessage() {}
 
 func (x *ForgetFrequentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1146,7 +1146,7 @@ func (x *ForgetFrequentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFrequentRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFrequentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ForgetFrequentRequest) GetRequestId() string {
@@ -1171,7 +1171,7 @@ type ForgetFrequentResponse struct {
 
 func (x *ForgetFrequentResponse) Reset() {
 	*x = ForgetFrequentResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1183,7 @@ func (x *ForgetFrequentResponse) String() string {
 func (*ForgetFrequentResponse) ProtoMessage() {}
 
 func (x *ForgetFrequentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1196,7 @@ func (x *ForgetFrequentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFrequentResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFrequentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{17}
 }
 
 type SearchPartRequest struct {
@@ -1221,7 +1221,7 @@ type SearchPartRequest struct {
 
 func (x *SearchPartRequest) Reset() {
 	*x = SearchPartRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1233,7 +1233,7 @@ func (x *SearchPartRequest) String() string {
 func (*SearchPartRequest) ProtoMessage() {}
 
 func (x *SearchPartRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1246,7 +1246,7 @@ func (x *SearchPartRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchPartRequest.ProtoReflect.Descriptor instead.
 func (*SearchPartRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SearchPartRequest) GetConversationId() uint64 {
@@ -1346,7 +1346,7 @@ type SearchPartResponse struct {
 
 func (x *SearchPartResponse) Reset() {
 	*x = SearchPartResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1358,7 +1358,7 @@ func (x *SearchPartResponse) String() string {
 func (*SearchPartResponse) ProtoMessage() {}
 
 func (x *SearchPartResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1371,7 +1371,7 @@ func (x *SearchPartResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchPartResponse.ProtoReflect.Descriptor instead.
 func (*SearchPartResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SearchPartResponse) GetFound() []*FoundMessage {
@@ -1422,7 +1422,7 @@ type SearchCost struct {
 
 func (x *SearchCost) Reset() {
 	*x = SearchCost{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1434,7 @@ func (x *SearchCost) String() string {
 func (*SearchCost) ProtoMessage() {}
 
 func (x *SearchCost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1447,7 @@ func (x *SearchCost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchCost.ProtoReflect.Descriptor instead.
 func (*SearchCost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SearchCost) GetRows() uint32 {
@@ -1494,7 +1494,7 @@ type SearchThreadsRequest struct {
 
 func (x *SearchThreadsRequest) Reset() {
 	*x = SearchThreadsRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1506,7 +1506,7 @@ func (x *SearchThreadsRequest) String() string {
 func (*SearchThreadsRequest) ProtoMessage() {}
 
 func (x *SearchThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1519,7 +1519,7 @@ func (x *SearchThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchThreadsRequest.ProtoReflect.Descriptor instead.
 func (*SearchThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SearchThreadsRequest) GetConversationId() uint64 {
@@ -1538,7 +1538,7 @@ type SearchThreadsResponse struct {
 
 func (x *SearchThreadsResponse) Reset() {
 	*x = SearchThreadsResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1550,7 @@ func (x *SearchThreadsResponse) String() string {
 func (*SearchThreadsResponse) ProtoMessage() {}
 
 func (x *SearchThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1563,7 @@ func (x *SearchThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchThreadsResponse.ProtoReflect.Descriptor instead.
 func (*SearchThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SearchThreadsResponse) GetThreads() uint32 {
@@ -1582,7 +1582,7 @@ type SearchTitleRequest struct {
 
 func (x *SearchTitleRequest) Reset() {
 	*x = SearchTitleRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1594,7 +1594,7 @@ func (x *SearchTitleRequest) String() string {
 func (*SearchTitleRequest) ProtoMessage() {}
 
 func (x *SearchTitleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1607,7 +1607,7 @@ func (x *SearchTitleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchTitleRequest.ProtoReflect.Descriptor instead.
 func (*SearchTitleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SearchTitleRequest) GetConversationId() uint64 {
@@ -1627,7 +1627,7 @@ type RateDialogRequest struct {
 
 func (x *RateDialogRequest) Reset() {
 	*x = RateDialogRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +1639,7 @@ func (x *RateDialogRequest) String() string {
 func (*RateDialogRequest) ProtoMessage() {}
 
 func (x *RateDialogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +1652,7 @@ func (x *RateDialogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateDialogRequest.ProtoReflect.Descriptor instead.
 func (*RateDialogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RateDialogRequest) GetConversationId() uint64 {
@@ -1678,7 +1678,7 @@ type RateDialogResponse struct {
 
 func (x *RateDialogResponse) Reset() {
 	*x = RateDialogResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1690,7 @@ func (x *RateDialogResponse) String() string {
 func (*RateDialogResponse) ProtoMessage() {}
 
 func (x *RateDialogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1703,7 @@ func (x *RateDialogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateDialogResponse.ProtoReflect.Descriptor instead.
 func (*RateDialogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RateDialogResponse) GetRating() float64 {
@@ -1725,7 +1725,7 @@ type FrequentSetting struct {
 
 func (x *FrequentSetting) Reset() {
 	*x = FrequentSetting{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1737,7 +1737,7 @@ func (x *FrequentSetting) String() string {
 func (*FrequentSetting) ProtoMessage() {}
 
 func (x *FrequentSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1750,7 +1750,7 @@ func (x *FrequentSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FrequentSetting.ProtoReflect.Descriptor instead.
 func (*FrequentSetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FrequentSetting) GetOff() bool {
@@ -1778,7 +1778,7 @@ type FrequentForgotten struct {
 
 func (x *FrequentForgotten) Reset() {
 	*x = FrequentForgotten{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1790,7 +1790,7 @@ func (x *FrequentForgotten) String() string {
 func (*FrequentForgotten) ProtoMessage() {}
 
 func (x *FrequentForgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_search_search_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1803,7 +1803,7 @@ func (x *FrequentForgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FrequentForgotten.ProtoReflect.Descriptor instead.
 func (*FrequentForgotten) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_search_search_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FrequentForgotten) GetSince() int64 {
@@ -1820,11 +1820,11 @@ func (x *FrequentForgotten) GetUntil() int64 {
 	return 0
 }
 
-var File_actors_feature_search_search_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_search_search_proto protoreflect.FileDescriptor
 
-const file_actors_feature_search_search_proto_rawDesc = "" +
+const file_actors_feature_messaging_search_search_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/search/search.proto\x12\akith.v1\x1a\"actors/feature/people/people.proto\x1a%actors/feature/posts/post_items.proto\x1a\x17actors/pb/options.proto\x1a&actors/conversation/conversation.proto\"\xa2\x02\n" +
+	",actors/feature/messaging/search/search.proto\x12\akith.v1\x1a(actors/feature/users/people/people.proto\x1a/actors/feature/community/posts/post_items.proto\x1a\x17actors/pb/options.proto\x1a&actors/conversation/conversation.proto\"\xa2\x02\n" +
 	"\fSearchFilter\x12\x14\n" +
 	"\x05words\x18\x01 \x01(\tR\x05words\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +
@@ -1973,20 +1973,20 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x04Rate\x12\x1a.kith.v1.RateDialogRequest\x1a\x1b.kith.v1.RateDialogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_search_search_proto_rawDescOnce sync.Once
-	file_actors_feature_search_search_proto_rawDescData []byte
+	file_actors_feature_messaging_search_search_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_search_search_proto_rawDescData []byte
 )
 
-func file_actors_feature_search_search_proto_rawDescGZIP() []byte {
-	file_actors_feature_search_search_proto_rawDescOnce.Do(func() {
-		file_actors_feature_search_search_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_search_search_proto_rawDesc), len(file_actors_feature_search_search_proto_rawDesc)))
+func file_actors_feature_messaging_search_search_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_search_search_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_search_search_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_search_search_proto_rawDesc), len(file_actors_feature_messaging_search_search_proto_rawDesc)))
 	})
-	return file_actors_feature_search_search_proto_rawDescData
+	return file_actors_feature_messaging_search_search_proto_rawDescData
 }
 
-var file_actors_feature_search_search_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_search_search_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
-var file_actors_feature_search_search_proto_goTypes = []any{
+var file_actors_feature_messaging_search_search_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_messaging_search_search_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_actors_feature_messaging_search_search_proto_goTypes = []any{
 	(SearchFilter_Kind)(0),         // 0: kith.v1.SearchFilter.Kind
 	(*SearchFilter)(nil),           // 1: kith.v1.SearchFilter
 	(*SearchMessagesRequest)(nil),  // 2: kith.v1.SearchMessagesRequest
@@ -2020,7 +2020,7 @@ var file_actors_feature_search_search_proto_goTypes = []any{
 	(Conversation_Type)(0),         // 30: kith.v1.Conversation.Type
 	(*PostAccessResponse)(nil),     // 31: kith.v1.PostAccessResponse
 }
-var file_actors_feature_search_search_proto_depIdxs = []int32{
+var file_actors_feature_messaging_search_search_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.SearchFilter.kind:type_name -> kith.v1.SearchFilter.Kind
 	1,  // 1: kith.v1.SearchMessagesRequest.filter:type_name -> kith.v1.SearchFilter
 	1,  // 2: kith.v1.SearchWithinRequest.filter:type_name -> kith.v1.SearchFilter
@@ -2068,31 +2068,31 @@ var file_actors_feature_search_search_proto_depIdxs = []int32{
 	0,  // [0:18] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_search_search_proto_init() }
-func file_actors_feature_search_search_proto_init() {
-	if File_actors_feature_search_search_proto != nil {
+func init() { file_actors_feature_messaging_search_search_proto_init() }
+func file_actors_feature_messaging_search_search_proto_init() {
+	if File_actors_feature_messaging_search_search_proto != nil {
 		return
 	}
-	file_actors_feature_people_people_proto_init()
-	file_actors_feature_posts_post_items_proto_init()
+	file_actors_feature_users_people_people_proto_init()
+	file_actors_feature_community_posts_post_items_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_conversation_conversation_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_search_search_proto_rawDesc), len(file_actors_feature_search_search_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_search_search_proto_rawDesc), len(file_actors_feature_messaging_search_search_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_search_search_proto_goTypes,
-		DependencyIndexes: file_actors_feature_search_search_proto_depIdxs,
-		EnumInfos:         file_actors_feature_search_search_proto_enumTypes,
-		MessageInfos:      file_actors_feature_search_search_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_search_search_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_search_search_proto_depIdxs,
+		EnumInfos:         file_actors_feature_messaging_search_search_proto_enumTypes,
+		MessageInfos:      file_actors_feature_messaging_search_search_proto_msgTypes,
 	}.Build()
-	File_actors_feature_search_search_proto = out.File
-	file_actors_feature_search_search_proto_goTypes = nil
-	file_actors_feature_search_search_proto_depIdxs = nil
+	File_actors_feature_messaging_search_search_proto = out.File
+	file_actors_feature_messaging_search_search_proto_goTypes = nil
+	file_actors_feature_messaging_search_search_proto_depIdxs = nil
 }

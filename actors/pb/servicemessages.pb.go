@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/servicemessages/servicemessages.proto
+// source: actors/feature/moderation/servicemessages/servicemessages.proto
 
 package pb
 
@@ -54,11 +54,11 @@ func (x AccountNoticeRequest_Kind) String() string {
 }
 
 func (AccountNoticeRequest_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_servicemessages_servicemessages_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_enumTypes[0].Descriptor()
 }
 
 func (AccountNoticeRequest_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_servicemessages_servicemessages_proto_enumTypes[0]
+	return &file_actors_feature_moderation_servicemessages_servicemessages_proto_enumTypes[0]
 }
 
 func (x AccountNoticeRequest_Kind) Number() protoreflect.EnumNumber {
@@ -67,7 +67,7 @@ func (x AccountNoticeRequest_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AccountNoticeRequest_Kind.Descriptor instead.
 func (AccountNoticeRequest_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27, 0}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type ServiceMessage_Category int32
@@ -115,11 +115,11 @@ func (x ServiceMessage_Category) String() string {
 }
 
 func (ServiceMessage_Category) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_servicemessages_servicemessages_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_enumTypes[1].Descriptor()
 }
 
 func (ServiceMessage_Category) Type() protoreflect.EnumType {
-	return &file_actors_feature_servicemessages_servicemessages_proto_enumTypes[1]
+	return &file_actors_feature_moderation_servicemessages_servicemessages_proto_enumTypes[1]
 }
 
 func (x ServiceMessage_Category) Number() protoreflect.EnumNumber {
@@ -128,7 +128,7 @@ func (x ServiceMessage_Category) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ServiceMessage_Category.Descriptor instead.
 func (ServiceMessage_Category) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36, 0}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36, 0}
 }
 
 type ServiceMessage_State int32
@@ -167,11 +167,11 @@ func (x ServiceMessage_State) String() string {
 }
 
 func (ServiceMessage_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_servicemessages_servicemessages_proto_enumTypes[2].Descriptor()
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_enumTypes[2].Descriptor()
 }
 
 func (ServiceMessage_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_servicemessages_servicemessages_proto_enumTypes[2]
+	return &file_actors_feature_moderation_servicemessages_servicemessages_proto_enumTypes[2]
 }
 
 func (x ServiceMessage_State) Number() protoreflect.EnumNumber {
@@ -180,7 +180,7 @@ func (x ServiceMessage_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ServiceMessage_State.Descriptor instead.
 func (ServiceMessage_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36, 1}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36, 1}
 }
 
 // A ServiceAudience selects the recipients of a message. Set exactly one field.
@@ -195,7 +195,7 @@ type ServiceAudience struct {
 
 func (x *ServiceAudience) Reset() {
 	*x = ServiceAudience{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -207,7 +207,7 @@ func (x *ServiceAudience) String() string {
 func (*ServiceAudience) ProtoMessage() {}
 
 func (x *ServiceAudience) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -220,7 +220,7 @@ func (x *ServiceAudience) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceAudience.ProtoReflect.Descriptor instead.
 func (*ServiceAudience) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ServiceAudience) GetUserIds() []string {
@@ -260,7 +260,7 @@ type IncidentNotice struct {
 
 func (x *IncidentNotice) Reset() {
 	*x = IncidentNotice{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -272,7 +272,7 @@ func (x *IncidentNotice) String() string {
 func (*IncidentNotice) ProtoMessage() {}
 
 func (x *IncidentNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -285,7 +285,7 @@ func (x *IncidentNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncidentNotice.ProtoReflect.Descriptor instead.
 func (*IncidentNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *IncidentNotice) GetWhatHappened() string {
@@ -344,7 +344,7 @@ type SendServiceMessageRequest struct {
 
 func (x *SendServiceMessageRequest) Reset() {
 	*x = SendServiceMessageRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -356,7 +356,7 @@ func (x *SendServiceMessageRequest) String() string {
 func (*SendServiceMessageRequest) ProtoMessage() {}
 
 func (x *SendServiceMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -369,7 +369,7 @@ func (x *SendServiceMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendServiceMessageRequest.ProtoReflect.Descriptor instead.
 func (*SendServiceMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SendServiceMessageRequest) GetRequestId() string {
@@ -423,7 +423,7 @@ type SendServiceMessageResponse struct {
 
 func (x *SendServiceMessageResponse) Reset() {
 	*x = SendServiceMessageResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -435,7 +435,7 @@ func (x *SendServiceMessageResponse) String() string {
 func (*SendServiceMessageResponse) ProtoMessage() {}
 
 func (x *SendServiceMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -448,7 +448,7 @@ func (x *SendServiceMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendServiceMessageResponse.ProtoReflect.Descriptor instead.
 func (*SendServiceMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SendServiceMessageResponse) GetId() uint64 {
@@ -467,7 +467,7 @@ type GetServiceMessageRequest struct {
 
 func (x *GetServiceMessageRequest) Reset() {
 	*x = GetServiceMessageRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -479,7 +479,7 @@ func (x *GetServiceMessageRequest) String() string {
 func (*GetServiceMessageRequest) ProtoMessage() {}
 
 func (x *GetServiceMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -492,7 +492,7 @@ func (x *GetServiceMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetServiceMessageRequest.ProtoReflect.Descriptor instead.
 func (*GetServiceMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetServiceMessageRequest) GetId() uint64 {
@@ -511,7 +511,7 @@ type GetServiceMessageResponse struct {
 
 func (x *GetServiceMessageResponse) Reset() {
 	*x = GetServiceMessageResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -523,7 +523,7 @@ func (x *GetServiceMessageResponse) String() string {
 func (*GetServiceMessageResponse) ProtoMessage() {}
 
 func (x *GetServiceMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -536,7 +536,7 @@ func (x *GetServiceMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetServiceMessageResponse.ProtoReflect.Descriptor instead.
 func (*GetServiceMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetServiceMessageResponse) GetMessage() *ServiceMessage {
@@ -556,7 +556,7 @@ type ListServiceMessagesRequest struct {
 
 func (x *ListServiceMessagesRequest) Reset() {
 	*x = ListServiceMessagesRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -568,7 +568,7 @@ func (x *ListServiceMessagesRequest) String() string {
 func (*ListServiceMessagesRequest) ProtoMessage() {}
 
 func (x *ListServiceMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -581,7 +581,7 @@ func (x *ListServiceMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListServiceMessagesRequest.ProtoReflect.Descriptor instead.
 func (*ListServiceMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListServiceMessagesRequest) GetCursor() string {
@@ -609,7 +609,7 @@ type ListServiceMessagesResponse struct {
 
 func (x *ListServiceMessagesResponse) Reset() {
 	*x = ListServiceMessagesResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -621,7 +621,7 @@ func (x *ListServiceMessagesResponse) String() string {
 func (*ListServiceMessagesResponse) ProtoMessage() {}
 
 func (x *ListServiceMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -634,7 +634,7 @@ func (x *ListServiceMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListServiceMessagesResponse.ProtoReflect.Descriptor instead.
 func (*ListServiceMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListServiceMessagesResponse) GetMessages() []*ServiceMessage {
@@ -668,7 +668,7 @@ type CancelServiceMessageRequest struct {
 
 func (x *CancelServiceMessageRequest) Reset() {
 	*x = CancelServiceMessageRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -680,7 +680,7 @@ func (x *CancelServiceMessageRequest) String() string {
 func (*CancelServiceMessageRequest) ProtoMessage() {}
 
 func (x *CancelServiceMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -693,7 +693,7 @@ func (x *CancelServiceMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelServiceMessageRequest.ProtoReflect.Descriptor instead.
 func (*CancelServiceMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CancelServiceMessageRequest) GetRequestId() string {
@@ -718,7 +718,7 @@ type CancelServiceMessageResponse struct {
 
 func (x *CancelServiceMessageResponse) Reset() {
 	*x = CancelServiceMessageResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -730,7 +730,7 @@ func (x *CancelServiceMessageResponse) String() string {
 func (*CancelServiceMessageResponse) ProtoMessage() {}
 
 func (x *CancelServiceMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -743,7 +743,7 @@ func (x *CancelServiceMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelServiceMessageResponse.ProtoReflect.Descriptor instead.
 func (*CancelServiceMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{9}
 }
 
 type GetServiceSettingsRequest struct {
@@ -754,7 +754,7 @@ type GetServiceSettingsRequest struct {
 
 func (x *GetServiceSettingsRequest) Reset() {
 	*x = GetServiceSettingsRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +766,7 @@ func (x *GetServiceSettingsRequest) String() string {
 func (*GetServiceSettingsRequest) ProtoMessage() {}
 
 func (x *GetServiceSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +779,7 @@ func (x *GetServiceSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetServiceSettingsRequest.ProtoReflect.Descriptor instead.
 func (*GetServiceSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{10}
 }
 
 type GetServiceSettingsResponse struct {
@@ -791,7 +791,7 @@ type GetServiceSettingsResponse struct {
 
 func (x *GetServiceSettingsResponse) Reset() {
 	*x = GetServiceSettingsResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -803,7 +803,7 @@ func (x *GetServiceSettingsResponse) String() string {
 func (*GetServiceSettingsResponse) ProtoMessage() {}
 
 func (x *GetServiceSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -816,7 +816,7 @@ func (x *GetServiceSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetServiceSettingsResponse.ProtoReflect.Descriptor instead.
 func (*GetServiceSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetServiceSettingsResponse) GetSurveysOff() bool {
@@ -836,7 +836,7 @@ type SetServiceSettingsRequest struct {
 
 func (x *SetServiceSettingsRequest) Reset() {
 	*x = SetServiceSettingsRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +848,7 @@ func (x *SetServiceSettingsRequest) String() string {
 func (*SetServiceSettingsRequest) ProtoMessage() {}
 
 func (x *SetServiceSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +861,7 @@ func (x *SetServiceSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetServiceSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetServiceSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetServiceSettingsRequest) GetRequestId() string {
@@ -886,7 +886,7 @@ type SetServiceSettingsResponse struct {
 
 func (x *SetServiceSettingsResponse) Reset() {
 	*x = SetServiceSettingsResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +898,7 @@ func (x *SetServiceSettingsResponse) String() string {
 func (*SetServiceSettingsResponse) ProtoMessage() {}
 
 func (x *SetServiceSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +911,7 @@ func (x *SetServiceSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetServiceSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetServiceSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{13}
 }
 
 type SecurityNoticesRequest struct {
@@ -922,7 +922,7 @@ type SecurityNoticesRequest struct {
 
 func (x *SecurityNoticesRequest) Reset() {
 	*x = SecurityNoticesRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +934,7 @@ func (x *SecurityNoticesRequest) String() string {
 func (*SecurityNoticesRequest) ProtoMessage() {}
 
 func (x *SecurityNoticesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +947,7 @@ func (x *SecurityNoticesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityNoticesRequest.ProtoReflect.Descriptor instead.
 func (*SecurityNoticesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{14}
 }
 
 type SecurityNoticesResponse struct {
@@ -959,7 +959,7 @@ type SecurityNoticesResponse struct {
 
 func (x *SecurityNoticesResponse) Reset() {
 	*x = SecurityNoticesResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -971,7 +971,7 @@ func (x *SecurityNoticesResponse) String() string {
 func (*SecurityNoticesResponse) ProtoMessage() {}
 
 func (x *SecurityNoticesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +984,7 @@ func (x *SecurityNoticesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityNoticesResponse.ProtoReflect.Descriptor instead.
 func (*SecurityNoticesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SecurityNoticesResponse) GetNotices() []*SecurityNotice {
@@ -1002,7 +1002,7 @@ type ServiceMessageAck struct {
 
 func (x *ServiceMessageAck) Reset() {
 	*x = ServiceMessageAck{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1014,7 +1014,7 @@ func (x *ServiceMessageAck) String() string {
 func (*ServiceMessageAck) ProtoMessage() {}
 
 func (x *ServiceMessageAck) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1027,7 +1027,7 @@ func (x *ServiceMessageAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceMessageAck.ProtoReflect.Descriptor instead.
 func (*ServiceMessageAck) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{16}
 }
 
 type PublishIncidentRequest struct {
@@ -1040,7 +1040,7 @@ type PublishIncidentRequest struct {
 
 func (x *PublishIncidentRequest) Reset() {
 	*x = PublishIncidentRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1052,7 @@ func (x *PublishIncidentRequest) String() string {
 func (*PublishIncidentRequest) ProtoMessage() {}
 
 func (x *PublishIncidentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1065,7 @@ func (x *PublishIncidentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishIncidentRequest.ProtoReflect.Descriptor instead.
 func (*PublishIncidentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PublishIncidentRequest) GetCaseId() uint64 {
@@ -1091,7 +1091,7 @@ type ListIncidentsRequest struct {
 
 func (x *ListIncidentsRequest) Reset() {
 	*x = ListIncidentsRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1103,7 @@ func (x *ListIncidentsRequest) String() string {
 func (*ListIncidentsRequest) ProtoMessage() {}
 
 func (x *ListIncidentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1116,7 @@ func (x *ListIncidentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListIncidentsRequest.ProtoReflect.Descriptor instead.
 func (*ListIncidentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListIncidentsRequest) GetCursor() string {
@@ -1136,7 +1136,7 @@ type ListIncidentsResponse struct {
 
 func (x *ListIncidentsResponse) Reset() {
 	*x = ListIncidentsResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1148,7 +1148,7 @@ func (x *ListIncidentsResponse) String() string {
 func (*ListIncidentsResponse) ProtoMessage() {}
 
 func (x *ListIncidentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1161,7 +1161,7 @@ func (x *ListIncidentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListIncidentsResponse.ProtoReflect.Descriptor instead.
 func (*ListIncidentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListIncidentsResponse) GetIncidents() []*PublicIncident {
@@ -1189,7 +1189,7 @@ type SendServiceBatchRequest struct {
 
 func (x *SendServiceBatchRequest) Reset() {
 	*x = SendServiceBatchRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1201,7 +1201,7 @@ func (x *SendServiceBatchRequest) String() string {
 func (*SendServiceBatchRequest) ProtoMessage() {}
 
 func (x *SendServiceBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[20]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1214,7 +1214,7 @@ func (x *SendServiceBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendServiceBatchRequest.ProtoReflect.Descriptor instead.
 func (*SendServiceBatchRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SendServiceBatchRequest) GetId() uint64 {
@@ -1247,7 +1247,7 @@ type ExpireServiceMessageRequest struct {
 
 func (x *ExpireServiceMessageRequest) Reset() {
 	*x = ExpireServiceMessageRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1259,7 +1259,7 @@ func (x *ExpireServiceMessageRequest) String() string {
 func (*ExpireServiceMessageRequest) ProtoMessage() {}
 
 func (x *ExpireServiceMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[21]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1272,7 +1272,7 @@ func (x *ExpireServiceMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireServiceMessageRequest.ProtoReflect.Descriptor instead.
 func (*ExpireServiceMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExpireServiceMessageRequest) GetId() uint64 {
@@ -1292,7 +1292,7 @@ type ScanUsersRequest struct {
 
 func (x *ScanUsersRequest) Reset() {
 	*x = ScanUsersRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1304,7 @@ func (x *ScanUsersRequest) String() string {
 func (*ScanUsersRequest) ProtoMessage() {}
 
 func (x *ScanUsersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[22]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1317,7 @@ func (x *ScanUsersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanUsersRequest.ProtoReflect.Descriptor instead.
 func (*ScanUsersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ScanUsersRequest) GetFrom() uint64 {
@@ -1344,7 +1344,7 @@ type ScanUsersResponse struct {
 
 func (x *ScanUsersResponse) Reset() {
 	*x = ScanUsersResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1356,7 +1356,7 @@ func (x *ScanUsersResponse) String() string {
 func (*ScanUsersResponse) ProtoMessage() {}
 
 func (x *ScanUsersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[23]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1369,7 +1369,7 @@ func (x *ScanUsersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanUsersResponse.ProtoReflect.Descriptor instead.
 func (*ScanUsersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ScanUsersResponse) GetUsers() []uint64 {
@@ -1397,7 +1397,7 @@ type ServiceRecipientRequest struct {
 
 func (x *ServiceRecipientRequest) Reset() {
 	*x = ServiceRecipientRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1409,7 +1409,7 @@ func (x *ServiceRecipientRequest) String() string {
 func (*ServiceRecipientRequest) ProtoMessage() {}
 
 func (x *ServiceRecipientRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[24]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1422,7 +1422,7 @@ func (x *ServiceRecipientRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceRecipientRequest.ProtoReflect.Descriptor instead.
 func (*ServiceRecipientRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ServiceRecipientRequest) GetUser() uint64 {
@@ -1457,7 +1457,7 @@ type ServiceRecipientResponse struct {
 
 func (x *ServiceRecipientResponse) Reset() {
 	*x = ServiceRecipientResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1469,7 @@ func (x *ServiceRecipientResponse) String() string {
 func (*ServiceRecipientResponse) ProtoMessage() {}
 
 func (x *ServiceRecipientResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[25]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1482,7 @@ func (x *ServiceRecipientResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceRecipientResponse.ProtoReflect.Descriptor instead.
 func (*ServiceRecipientResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ServiceRecipientResponse) GetUserId() string {
@@ -1519,7 +1519,7 @@ type DeliverServiceMessageRequest struct {
 
 func (x *DeliverServiceMessageRequest) Reset() {
 	*x = DeliverServiceMessageRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1531,7 @@ func (x *DeliverServiceMessageRequest) String() string {
 func (*DeliverServiceMessageRequest) ProtoMessage() {}
 
 func (x *DeliverServiceMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[26]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1544,7 @@ func (x *DeliverServiceMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverServiceMessageRequest.ProtoReflect.Descriptor instead.
 func (*DeliverServiceMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeliverServiceMessageRequest) GetId() uint64 {
@@ -1594,7 +1594,7 @@ type AccountNoticeRequest struct {
 
 func (x *AccountNoticeRequest) Reset() {
 	*x = AccountNoticeRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1606,7 @@ func (x *AccountNoticeRequest) String() string {
 func (*AccountNoticeRequest) ProtoMessage() {}
 
 func (x *AccountNoticeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[27]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1619,7 @@ func (x *AccountNoticeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountNoticeRequest.ProtoReflect.Descriptor instead.
 func (*AccountNoticeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AccountNoticeRequest) GetKind() AccountNoticeRequest_Kind {
@@ -1661,7 +1661,7 @@ type StoreSecurityNoticeRequest struct {
 
 func (x *StoreSecurityNoticeRequest) Reset() {
 	*x = StoreSecurityNoticeRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[28]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1673,7 @@ func (x *StoreSecurityNoticeRequest) String() string {
 func (*StoreSecurityNoticeRequest) ProtoMessage() {}
 
 func (x *StoreSecurityNoticeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[28]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1686,7 @@ func (x *StoreSecurityNoticeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreSecurityNoticeRequest.ProtoReflect.Descriptor instead.
 func (*StoreSecurityNoticeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StoreSecurityNoticeRequest) GetId() uint64 {
@@ -1720,7 +1720,7 @@ type PendingEmailRequest struct {
 
 func (x *PendingEmailRequest) Reset() {
 	*x = PendingEmailRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[29]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1732,7 +1732,7 @@ func (x *PendingEmailRequest) String() string {
 func (*PendingEmailRequest) ProtoMessage() {}
 
 func (x *PendingEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[29]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1745,7 +1745,7 @@ func (x *PendingEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEmailRequest.ProtoReflect.Descriptor instead.
 func (*PendingEmailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PendingEmailRequest) GetUser() uint64 {
@@ -1772,7 +1772,7 @@ type PendingEmailResponse struct {
 
 func (x *PendingEmailResponse) Reset() {
 	*x = PendingEmailResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[30]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1784,7 +1784,7 @@ func (x *PendingEmailResponse) String() string {
 func (*PendingEmailResponse) ProtoMessage() {}
 
 func (x *PendingEmailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[30]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1797,7 +1797,7 @@ func (x *PendingEmailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEmailResponse.ProtoReflect.Descriptor instead.
 func (*PendingEmailResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PendingEmailResponse) GetNotice() *SecurityNotice {
@@ -1825,7 +1825,7 @@ type FinishEmailRequest struct {
 
 func (x *FinishEmailRequest) Reset() {
 	*x = FinishEmailRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[31]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1837,7 @@ func (x *FinishEmailRequest) String() string {
 func (*FinishEmailRequest) ProtoMessage() {}
 
 func (x *FinishEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[31]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1850,7 @@ func (x *FinishEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishEmailRequest.ProtoReflect.Descriptor instead.
 func (*FinishEmailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *FinishEmailRequest) GetUser() uint64 {
@@ -1884,7 +1884,7 @@ type CountEmailRequest struct {
 
 func (x *CountEmailRequest) Reset() {
 	*x = CountEmailRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[32]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1896,7 +1896,7 @@ func (x *CountEmailRequest) String() string {
 func (*CountEmailRequest) ProtoMessage() {}
 
 func (x *CountEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[32]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1909,7 +1909,7 @@ func (x *CountEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountEmailRequest.ProtoReflect.Descriptor instead.
 func (*CountEmailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CountEmailRequest) GetId() uint64 {
@@ -1938,7 +1938,7 @@ type IncidentPublished struct {
 
 func (x *IncidentPublished) Reset() {
 	*x = IncidentPublished{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[33]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1950,7 +1950,7 @@ func (x *IncidentPublished) String() string {
 func (*IncidentPublished) ProtoMessage() {}
 
 func (x *IncidentPublished) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[33]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1963,7 +1963,7 @@ func (x *IncidentPublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncidentPublished.ProtoReflect.Descriptor instead.
 func (*IncidentPublished) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *IncidentPublished) GetCaseId() uint64 {
@@ -1996,7 +1996,7 @@ type ServiceSettingsChanged struct {
 
 func (x *ServiceSettingsChanged) Reset() {
 	*x = ServiceSettingsChanged{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[34]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2008,7 @@ func (x *ServiceSettingsChanged) String() string {
 func (*ServiceSettingsChanged) ProtoMessage() {}
 
 func (x *ServiceSettingsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[34]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2021,7 @@ func (x *ServiceSettingsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceSettingsChanged.ProtoReflect.Descriptor instead.
 func (*ServiceSettingsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{34}
 }
 
 // SecurityEmailDue makes the server email a security notice. Clients can ignore it.
@@ -2034,7 +2034,7 @@ type SecurityEmailDue struct {
 
 func (x *SecurityEmailDue) Reset() {
 	*x = SecurityEmailDue{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[35]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2046,7 +2046,7 @@ func (x *SecurityEmailDue) String() string {
 func (*SecurityEmailDue) ProtoMessage() {}
 
 func (x *SecurityEmailDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[35]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2059,7 +2059,7 @@ func (x *SecurityEmailDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityEmailDue.ProtoReflect.Descriptor instead.
 func (*SecurityEmailDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SecurityEmailDue) GetId() uint64 {
@@ -2096,7 +2096,7 @@ type ServiceMessage struct {
 
 func (x *ServiceMessage) Reset() {
 	*x = ServiceMessage{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[36]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2108,7 +2108,7 @@ func (x *ServiceMessage) String() string {
 func (*ServiceMessage) ProtoMessage() {}
 
 func (x *ServiceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[36]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2121,7 +2121,7 @@ func (x *ServiceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceMessage.ProtoReflect.Descriptor instead.
 func (*ServiceMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ServiceMessage) GetId() uint64 {
@@ -2247,7 +2247,7 @@ type ServiceMessageCounters struct {
 
 func (x *ServiceMessageCounters) Reset() {
 	*x = ServiceMessageCounters{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[37]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2259,7 +2259,7 @@ func (x *ServiceMessageCounters) String() string {
 func (*ServiceMessageCounters) ProtoMessage() {}
 
 func (x *ServiceMessageCounters) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[37]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2272,7 +2272,7 @@ func (x *ServiceMessageCounters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceMessageCounters.ProtoReflect.Descriptor instead.
 func (*ServiceMessageCounters) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ServiceMessageCounters) GetLastId() uint64 {
@@ -2301,7 +2301,7 @@ type PublicIncident struct {
 
 func (x *PublicIncident) Reset() {
 	*x = PublicIncident{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[38]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2313,7 @@ func (x *PublicIncident) String() string {
 func (*PublicIncident) ProtoMessage() {}
 
 func (x *PublicIncident) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[38]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2326,7 @@ func (x *PublicIncident) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublicIncident.ProtoReflect.Descriptor instead.
 func (*PublicIncident) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PublicIncident) GetAt() int64 {
@@ -2360,7 +2360,7 @@ type ServiceSettings struct {
 
 func (x *ServiceSettings) Reset() {
 	*x = ServiceSettings{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[39]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2372,7 +2372,7 @@ func (x *ServiceSettings) String() string {
 func (*ServiceSettings) ProtoMessage() {}
 
 func (x *ServiceSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[39]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2385,7 +2385,7 @@ func (x *ServiceSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceSettings.ProtoReflect.Descriptor instead.
 func (*ServiceSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ServiceSettings) GetSurveysOff() bool {
@@ -2409,7 +2409,7 @@ type SecurityNotice struct {
 
 func (x *SecurityNotice) Reset() {
 	*x = SecurityNotice{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[40]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2421,7 +2421,7 @@ func (x *SecurityNotice) String() string {
 func (*SecurityNotice) ProtoMessage() {}
 
 func (x *SecurityNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[40]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2434,7 +2434,7 @@ func (x *SecurityNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityNotice.ProtoReflect.Descriptor instead.
 func (*SecurityNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SecurityNotice) GetId() uint64 {
@@ -2482,7 +2482,7 @@ type PublicIncident_Section struct {
 
 func (x *PublicIncident_Section) Reset() {
 	*x = PublicIncident_Section{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[41]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2494,7 +2494,7 @@ func (x *PublicIncident_Section) String() string {
 func (*PublicIncident_Section) ProtoMessage() {}
 
 func (x *PublicIncident_Section) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[41]
+	mi := &file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2507,7 +2507,7 @@ func (x *PublicIncident_Section) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublicIncident_Section.ProtoReflect.Descriptor instead.
 func (*PublicIncident_Section) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38, 0}
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38, 0}
 }
 
 func (x *PublicIncident_Section) GetHeading() string {
@@ -2524,11 +2524,11 @@ func (x *PublicIncident_Section) GetText() string {
 	return ""
 }
 
-var File_actors_feature_servicemessages_servicemessages_proto protoreflect.FileDescriptor
+var File_actors_feature_moderation_servicemessages_servicemessages_proto protoreflect.FileDescriptor
 
-const file_actors_feature_servicemessages_servicemessages_proto_rawDesc = "" +
+const file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDesc = "" +
 	"\n" +
-	"4actors/feature/servicemessages/servicemessages.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"g\n" +
+	"?actors/feature/moderation/servicemessages/servicemessages.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"g\n" +
 	"\x0fServiceAudience\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1a\n" +
 	"\beveryone\x18\x02 \x01(\bR\beveryone\x12\x1d\n" +
@@ -2745,20 +2745,20 @@ const file_actors_feature_servicemessages_servicemessages_proto_rawDesc = "" +
 	"&to show and email you security notices\x1a\x86\x01чтобы показывать уведомления о безопасности и отправлять их вам по почте\"-向你显示安全通知并通过邮件发送Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_servicemessages_servicemessages_proto_rawDescOnce sync.Once
-	file_actors_feature_servicemessages_servicemessages_proto_rawDescData []byte
+	file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescOnce sync.Once
+	file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescData []byte
 )
 
-func file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP() []byte {
-	file_actors_feature_servicemessages_servicemessages_proto_rawDescOnce.Do(func() {
-		file_actors_feature_servicemessages_servicemessages_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_servicemessages_servicemessages_proto_rawDesc), len(file_actors_feature_servicemessages_servicemessages_proto_rawDesc)))
+func file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescGZIP() []byte {
+	file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescOnce.Do(func() {
+		file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDesc), len(file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDesc)))
 	})
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescData
+	return file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDescData
 }
 
-var file_actors_feature_servicemessages_servicemessages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_servicemessages_servicemessages_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
-var file_actors_feature_servicemessages_servicemessages_proto_goTypes = []any{
+var file_actors_feature_moderation_servicemessages_servicemessages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_actors_feature_moderation_servicemessages_servicemessages_proto_goTypes = []any{
 	(AccountNoticeRequest_Kind)(0),       // 0: kith.v1.AccountNoticeRequest.Kind
 	(ServiceMessage_Category)(0),         // 1: kith.v1.ServiceMessage.Category
 	(ServiceMessage_State)(0),            // 2: kith.v1.ServiceMessage.State
@@ -2806,7 +2806,7 @@ var file_actors_feature_servicemessages_servicemessages_proto_goTypes = []any{
 	(*PublicIncident_Section)(nil),       // 44: kith.v1.PublicIncident.Section
 	(*Text)(nil),                         // 45: kith.v1.Text
 }
-var file_actors_feature_servicemessages_servicemessages_proto_depIdxs = []int32{
+var file_actors_feature_moderation_servicemessages_servicemessages_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.IncidentNotice.audience:type_name -> kith.v1.ServiceAudience
 	1,  // 1: kith.v1.SendServiceMessageRequest.category:type_name -> kith.v1.ServiceMessage.Category
 	3,  // 2: kith.v1.SendServiceMessageRequest.audience:type_name -> kith.v1.ServiceAudience
@@ -2872,29 +2872,29 @@ var file_actors_feature_servicemessages_servicemessages_proto_depIdxs = []int32{
 	0,  // [0:20] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_servicemessages_servicemessages_proto_init() }
-func file_actors_feature_servicemessages_servicemessages_proto_init() {
-	if File_actors_feature_servicemessages_servicemessages_proto != nil {
+func init() { file_actors_feature_moderation_servicemessages_servicemessages_proto_init() }
+func file_actors_feature_moderation_servicemessages_servicemessages_proto_init() {
+	if File_actors_feature_moderation_servicemessages_servicemessages_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_servicemessages_servicemessages_proto_rawDesc), len(file_actors_feature_servicemessages_servicemessages_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDesc), len(file_actors_feature_moderation_servicemessages_servicemessages_proto_rawDesc)),
 			NumEnums:      3,
 			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_servicemessages_servicemessages_proto_goTypes,
-		DependencyIndexes: file_actors_feature_servicemessages_servicemessages_proto_depIdxs,
-		EnumInfos:         file_actors_feature_servicemessages_servicemessages_proto_enumTypes,
-		MessageInfos:      file_actors_feature_servicemessages_servicemessages_proto_msgTypes,
+		GoTypes:           file_actors_feature_moderation_servicemessages_servicemessages_proto_goTypes,
+		DependencyIndexes: file_actors_feature_moderation_servicemessages_servicemessages_proto_depIdxs,
+		EnumInfos:         file_actors_feature_moderation_servicemessages_servicemessages_proto_enumTypes,
+		MessageInfos:      file_actors_feature_moderation_servicemessages_servicemessages_proto_msgTypes,
 	}.Build()
-	File_actors_feature_servicemessages_servicemessages_proto = out.File
-	file_actors_feature_servicemessages_servicemessages_proto_goTypes = nil
-	file_actors_feature_servicemessages_servicemessages_proto_depIdxs = nil
+	File_actors_feature_moderation_servicemessages_servicemessages_proto = out.File
+	file_actors_feature_moderation_servicemessages_servicemessages_proto_goTypes = nil
+	file_actors_feature_moderation_servicemessages_servicemessages_proto_depIdxs = nil
 }

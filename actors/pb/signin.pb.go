@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/signin/signin.proto
+// source: actors/feature/identity/signin/signin.proto
 
 package pb
 
@@ -41,7 +41,7 @@ type Installation struct {
 
 func (x *Installation) Reset() {
 	*x = Installation{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -53,7 +53,7 @@ func (x *Installation) String() string {
 func (*Installation) ProtoMessage() {}
 
 func (x *Installation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -66,7 +66,7 @@ func (x *Installation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Installation.ProtoReflect.Descriptor instead.
 func (*Installation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Installation) GetTenant() string {
@@ -132,7 +132,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -144,7 +144,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -157,7 +157,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *Proof) GetChallenge() string {
@@ -193,7 +193,7 @@ type Tokens struct {
 
 func (x *Tokens) Reset() {
 	*x = Tokens{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -205,7 +205,7 @@ func (x *Tokens) String() string {
 func (*Tokens) ProtoMessage() {}
 
 func (x *Tokens) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -218,7 +218,7 @@ func (x *Tokens) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tokens.ProtoReflect.Descriptor instead.
 func (*Tokens) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Tokens) GetUserId() string {
@@ -258,7 +258,7 @@ type SignInMethodsRequest struct {
 
 func (x *SignInMethodsRequest) Reset() {
 	*x = SignInMethodsRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -270,7 +270,7 @@ func (x *SignInMethodsRequest) String() string {
 func (*SignInMethodsRequest) ProtoMessage() {}
 
 func (x *SignInMethodsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -283,7 +283,7 @@ func (x *SignInMethodsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInMethodsRequest.ProtoReflect.Descriptor instead.
 func (*SignInMethodsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SignInMethodsRequest) GetTenant() string {
@@ -309,7 +309,7 @@ type SignInMethodsResponse struct {
 
 func (x *SignInMethodsResponse) Reset() {
 	*x = SignInMethodsResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -321,7 +321,7 @@ func (x *SignInMethodsResponse) String() string {
 func (*SignInMethodsResponse) ProtoMessage() {}
 
 func (x *SignInMethodsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -334,7 +334,7 @@ func (x *SignInMethodsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInMethodsResponse.ProtoReflect.Descriptor instead.
 func (*SignInMethodsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SignInMethodsResponse) GetMail() bool {
@@ -403,7 +403,7 @@ type ProviderItem struct {
 
 func (x *ProviderItem) Reset() {
 	*x = ProviderItem{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -415,7 +415,7 @@ func (x *ProviderItem) String() string {
 func (*ProviderItem) ProtoMessage() {}
 
 func (x *ProviderItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -428,7 +428,7 @@ func (x *ProviderItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProviderItem.ProtoReflect.Descriptor instead.
 func (*ProviderItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ProviderItem) GetProvider() string {
@@ -463,7 +463,7 @@ type SendCodeRequest struct {
 
 func (x *SendCodeRequest) Reset() {
 	*x = SendCodeRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -475,7 +475,7 @@ func (x *SendCodeRequest) String() string {
 func (*SendCodeRequest) ProtoMessage() {}
 
 func (x *SendCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[6]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,7 +488,7 @@ func (x *SendCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCodeRequest.ProtoReflect.Descriptor instead.
 func (*SendCodeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SendCodeRequest) GetInstallation() *Installation {
@@ -553,7 +553,7 @@ type SendCodeResponse struct {
 
 func (x *SendCodeResponse) Reset() {
 	*x = SendCodeResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +565,7 @@ func (x *SendCodeResponse) String() string {
 func (*SendCodeResponse) ProtoMessage() {}
 
 func (x *SendCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[7]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +578,7 @@ func (x *SendCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCodeResponse.ProtoReflect.Descriptor instead.
 func (*SendCodeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SendCodeResponse) GetChallenge() string {
@@ -639,7 +639,7 @@ type UsePasskeyRequest struct {
 
 func (x *UsePasskeyRequest) Reset() {
 	*x = UsePasskeyRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -651,7 +651,7 @@ func (x *UsePasskeyRequest) String() string {
 func (*UsePasskeyRequest) ProtoMessage() {}
 
 func (x *UsePasskeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[8]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -664,7 +664,7 @@ func (x *UsePasskeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsePasskeyRequest.ProtoReflect.Descriptor instead.
 func (*UsePasskeyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UsePasskeyRequest) GetInstallation() *Installation {
@@ -684,7 +684,7 @@ type UsePasskeyResponse struct {
 
 func (x *UsePasskeyResponse) Reset() {
 	*x = UsePasskeyResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -696,7 +696,7 @@ func (x *UsePasskeyResponse) String() string {
 func (*UsePasskeyResponse) ProtoMessage() {}
 
 func (x *UsePasskeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[9]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -709,7 +709,7 @@ func (x *UsePasskeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsePasskeyResponse.ProtoReflect.Descriptor instead.
 func (*UsePasskeyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UsePasskeyResponse) GetChallenge() string {
@@ -737,7 +737,7 @@ type UseProviderRequest struct {
 
 func (x *UseProviderRequest) Reset() {
 	*x = UseProviderRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +749,7 @@ func (x *UseProviderRequest) String() string {
 func (*UseProviderRequest) ProtoMessage() {}
 
 func (x *UseProviderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[10]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +762,7 @@ func (x *UseProviderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseProviderRequest.ProtoReflect.Descriptor instead.
 func (*UseProviderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UseProviderRequest) GetInstallation() *Installation {
@@ -796,7 +796,7 @@ type UseProviderResponse struct {
 
 func (x *UseProviderResponse) Reset() {
 	*x = UseProviderResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +808,7 @@ func (x *UseProviderResponse) String() string {
 func (*UseProviderResponse) ProtoMessage() {}
 
 func (x *UseProviderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[11]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +821,7 @@ func (x *UseProviderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseProviderResponse.ProtoReflect.Descriptor instead.
 func (*UseProviderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UseProviderResponse) GetChallenge() string {
@@ -847,7 +847,7 @@ type UseLinkRequest struct {
 
 func (x *UseLinkRequest) Reset() {
 	*x = UseLinkRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -859,7 +859,7 @@ func (x *UseLinkRequest) String() string {
 func (*UseLinkRequest) ProtoMessage() {}
 
 func (x *UseLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[12]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -872,7 +872,7 @@ func (x *UseLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseLinkRequest.ProtoReflect.Descriptor instead.
 func (*UseLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UseLinkRequest) GetInstallation() *Installation {
@@ -891,7 +891,7 @@ type UseLinkResponse struct {
 
 func (x *UseLinkResponse) Reset() {
 	*x = UseLinkResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -903,7 +903,7 @@ func (x *UseLinkResponse) String() string {
 func (*UseLinkResponse) ProtoMessage() {}
 
 func (x *UseLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[13]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -916,7 +916,7 @@ func (x *UseLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseLinkResponse.ProtoReflect.Descriptor instead.
 func (*UseLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UseLinkResponse) GetChallenge() string {
@@ -957,7 +957,7 @@ type FinishSignInRequest struct {
 
 func (x *FinishSignInRequest) Reset() {
 	*x = FinishSignInRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -969,7 +969,7 @@ func (x *FinishSignInRequest) String() string {
 func (*FinishSignInRequest) ProtoMessage() {}
 
 func (x *FinishSignInRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[14]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -982,7 +982,7 @@ func (x *FinishSignInRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishSignInRequest.ProtoReflect.Descriptor instead.
 func (*FinishSignInRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FinishSignInRequest) GetInstallation() *Installation {
@@ -1075,7 +1075,7 @@ type FinishSignInResponse struct {
 
 func (x *FinishSignInResponse) Reset() {
 	*x = FinishSignInResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1087,7 +1087,7 @@ func (x *FinishSignInResponse) String() string {
 func (*FinishSignInResponse) ProtoMessage() {}
 
 func (x *FinishSignInResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[15]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1100,7 +1100,7 @@ func (x *FinishSignInResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishSignInResponse.ProtoReflect.Descriptor instead.
 func (*FinishSignInResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FinishSignInResponse) GetNext() isFinishSignInResponse_Next {
@@ -1202,7 +1202,7 @@ type FormerOffer struct {
 
 func (x *FormerOffer) Reset() {
 	*x = FormerOffer{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1214,7 @@ func (x *FormerOffer) String() string {
 func (*FormerOffer) ProtoMessage() {}
 
 func (x *FormerOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[16]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1227,7 @@ func (x *FormerOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerOffer.ProtoReflect.Descriptor instead.
 func (*FormerOffer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FormerOffer) GetAccounts() []*FormerOffer_Account {
@@ -1258,7 +1258,7 @@ type SecondFactor struct {
 
 func (x *SecondFactor) Reset() {
 	*x = SecondFactor{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1270,7 @@ func (x *SecondFactor) String() string {
 func (*SecondFactor) ProtoMessage() {}
 
 func (x *SecondFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[17]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1283,7 @@ func (x *SecondFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecondFactor.ProtoReflect.Descriptor instead.
 func (*SecondFactor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SecondFactor) GetTicket() string {
@@ -1338,7 +1338,7 @@ type ResetSignInRequest struct {
 
 func (x *ResetSignInRequest) Reset() {
 	*x = ResetSignInRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1350,7 @@ func (x *ResetSignInRequest) String() string {
 func (*ResetSignInRequest) ProtoMessage() {}
 
 func (x *ResetSignInRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[18]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1363,7 @@ func (x *ResetSignInRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetSignInRequest.ProtoReflect.Descriptor instead.
 func (*ResetSignInRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ResetSignInRequest) GetInstallation() *Installation {
@@ -1392,7 +1392,7 @@ type ResetSignInResponse struct {
 
 func (x *ResetSignInResponse) Reset() {
 	*x = ResetSignInResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1404,7 @@ func (x *ResetSignInResponse) String() string {
 func (*ResetSignInResponse) ProtoMessage() {}
 
 func (x *ResetSignInResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[19]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1417,7 @@ func (x *ResetSignInResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetSignInResponse.ProtoReflect.Descriptor instead.
 func (*ResetSignInResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ResetSignInResponse) GetResetAt() int64 {
@@ -1446,7 +1446,7 @@ type RefreshRequest struct {
 
 func (x *RefreshRequest) Reset() {
 	*x = RefreshRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1458,7 +1458,7 @@ func (x *RefreshRequest) String() string {
 func (*RefreshRequest) ProtoMessage() {}
 
 func (x *RefreshRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[20]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1471,7 +1471,7 @@ func (x *RefreshRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshRequest.ProtoReflect.Descriptor instead.
 func (*RefreshRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RefreshRequest) GetInstallation() *Installation {
@@ -1511,7 +1511,7 @@ type RefreshResponse struct {
 
 func (x *RefreshResponse) Reset() {
 	*x = RefreshResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1523,7 +1523,7 @@ func (x *RefreshResponse) String() string {
 func (*RefreshResponse) ProtoMessage() {}
 
 func (x *RefreshResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[21]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1536,7 +1536,7 @@ func (x *RefreshResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshResponse.ProtoReflect.Descriptor instead.
 func (*RefreshResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RefreshResponse) GetTokens() *Tokens {
@@ -1556,7 +1556,7 @@ type FormerOffer_Account struct {
 
 func (x *FormerOffer_Account) Reset() {
 	*x = FormerOffer_Account{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1568,7 +1568,7 @@ func (x *FormerOffer_Account) String() string {
 func (*FormerOffer_Account) ProtoMessage() {}
 
 func (x *FormerOffer_Account) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[22]
+	mi := &file_actors_feature_identity_signin_signin_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1581,7 +1581,7 @@ func (x *FormerOffer_Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerOffer_Account.ProtoReflect.Descriptor instead.
 func (*FormerOffer_Account) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{16, 0}
+	return file_actors_feature_identity_signin_signin_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *FormerOffer_Account) GetAddedAt() int64 {
@@ -1598,11 +1598,11 @@ func (x *FormerOffer_Account) GetLeftAt() int64 {
 	return 0
 }
 
-var File_actors_feature_signin_signin_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_signin_signin_proto protoreflect.FileDescriptor
 
-const file_actors_feature_signin_signin_proto_rawDesc = "" +
+const file_actors_feature_identity_signin_signin_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/signin/signin.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xb3\x01\n" +
+	"+actors/feature/identity/signin/signin.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xb3\x01\n" +
 	"\fInstallation\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\x12\x14\n" +
@@ -1735,19 +1735,19 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06@\x01`\x01h\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_signin_signin_proto_rawDescOnce sync.Once
-	file_actors_feature_signin_signin_proto_rawDescData []byte
+	file_actors_feature_identity_signin_signin_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_signin_signin_proto_rawDescData []byte
 )
 
-func file_actors_feature_signin_signin_proto_rawDescGZIP() []byte {
-	file_actors_feature_signin_signin_proto_rawDescOnce.Do(func() {
-		file_actors_feature_signin_signin_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_signin_signin_proto_rawDesc), len(file_actors_feature_signin_signin_proto_rawDesc)))
+func file_actors_feature_identity_signin_signin_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_signin_signin_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_signin_signin_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_signin_signin_proto_rawDesc), len(file_actors_feature_identity_signin_signin_proto_rawDesc)))
 	})
-	return file_actors_feature_signin_signin_proto_rawDescData
+	return file_actors_feature_identity_signin_signin_proto_rawDescData
 }
 
-var file_actors_feature_signin_signin_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
-var file_actors_feature_signin_signin_proto_goTypes = []any{
+var file_actors_feature_identity_signin_signin_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_actors_feature_identity_signin_signin_proto_goTypes = []any{
 	(*Installation)(nil),          // 0: kith.v1.Installation
 	(*Proof)(nil),                 // 1: kith.v1.Proof
 	(*Tokens)(nil),                // 2: kith.v1.Tokens
@@ -1772,7 +1772,7 @@ var file_actors_feature_signin_signin_proto_goTypes = []any{
 	(*RefreshResponse)(nil),       // 21: kith.v1.RefreshResponse
 	(*FormerOffer_Account)(nil),   // 22: kith.v1.FormerOffer.Account
 }
-var file_actors_feature_signin_signin_proto_depIdxs = []int32{
+var file_actors_feature_identity_signin_signin_proto_depIdxs = []int32{
 	5,  // 0: kith.v1.SignInMethodsResponse.providers:type_name -> kith.v1.ProviderItem
 	0,  // 1: kith.v1.SendCodeRequest.installation:type_name -> kith.v1.Installation
 	0,  // 2: kith.v1.UsePasskeyRequest.installation:type_name -> kith.v1.Installation
@@ -1810,13 +1810,13 @@ var file_actors_feature_signin_signin_proto_depIdxs = []int32{
 	0,  // [0:14] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_signin_signin_proto_init() }
-func file_actors_feature_signin_signin_proto_init() {
-	if File_actors_feature_signin_signin_proto != nil {
+func init() { file_actors_feature_identity_signin_signin_proto_init() }
+func file_actors_feature_identity_signin_signin_proto_init() {
+	if File_actors_feature_identity_signin_signin_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
-	file_actors_feature_signin_signin_proto_msgTypes[15].OneofWrappers = []any{
+	file_actors_feature_identity_signin_signin_proto_msgTypes[15].OneofWrappers = []any{
 		(*FinishSignInResponse_Tokens)(nil),
 		(*FinishSignInResponse_SecondFactor)(nil),
 		(*FinishSignInResponse_Link)(nil),
@@ -1826,17 +1826,17 @@ func file_actors_feature_signin_signin_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_signin_proto_rawDesc), len(file_actors_feature_signin_signin_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_signin_signin_proto_rawDesc), len(file_actors_feature_identity_signin_signin_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_signin_signin_proto_goTypes,
-		DependencyIndexes: file_actors_feature_signin_signin_proto_depIdxs,
-		MessageInfos:      file_actors_feature_signin_signin_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_signin_signin_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_signin_signin_proto_depIdxs,
+		MessageInfos:      file_actors_feature_identity_signin_signin_proto_msgTypes,
 	}.Build()
-	File_actors_feature_signin_signin_proto = out.File
-	file_actors_feature_signin_signin_proto_goTypes = nil
-	file_actors_feature_signin_signin_proto_depIdxs = nil
+	File_actors_feature_identity_signin_signin_proto = out.File
+	file_actors_feature_identity_signin_signin_proto_goTypes = nil
+	file_actors_feature_identity_signin_signin_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/sponsored/sponsored.proto
+// source: actors/feature/billing/sponsored/sponsored.proto
 
 package pb
 
@@ -64,11 +64,11 @@ func (x SponsoredMessage_Reason) String() string {
 }
 
 func (SponsoredMessage_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_sponsored_sponsored_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_billing_sponsored_sponsored_proto_enumTypes[0].Descriptor()
 }
 
 func (SponsoredMessage_Reason) Type() protoreflect.EnumType {
-	return &file_actors_feature_sponsored_sponsored_proto_enumTypes[0]
+	return &file_actors_feature_billing_sponsored_sponsored_proto_enumTypes[0]
 }
 
 func (x SponsoredMessage_Reason) Number() protoreflect.EnumNumber {
@@ -77,7 +77,7 @@ func (x SponsoredMessage_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SponsoredMessage_Reason.Descriptor instead.
 func (SponsoredMessage_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{0, 0}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{0, 0}
 }
 
 type RecordSponsoredRequest_Action int32
@@ -119,11 +119,11 @@ func (x RecordSponsoredRequest_Action) String() string {
 }
 
 func (RecordSponsoredRequest_Action) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_sponsored_sponsored_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_billing_sponsored_sponsored_proto_enumTypes[1].Descriptor()
 }
 
 func (RecordSponsoredRequest_Action) Type() protoreflect.EnumType {
-	return &file_actors_feature_sponsored_sponsored_proto_enumTypes[1]
+	return &file_actors_feature_billing_sponsored_sponsored_proto_enumTypes[1]
 }
 
 func (x RecordSponsoredRequest_Action) Number() protoreflect.EnumNumber {
@@ -132,7 +132,7 @@ func (x RecordSponsoredRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RecordSponsoredRequest_Action.Descriptor instead.
 func (RecordSponsoredRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{3, 0}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{3, 0}
 }
 
 type ChannelTopic_Topic int32
@@ -198,11 +198,11 @@ func (x ChannelTopic_Topic) String() string {
 }
 
 func (ChannelTopic_Topic) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_sponsored_sponsored_proto_enumTypes[2].Descriptor()
+	return file_actors_feature_billing_sponsored_sponsored_proto_enumTypes[2].Descriptor()
 }
 
 func (ChannelTopic_Topic) Type() protoreflect.EnumType {
-	return &file_actors_feature_sponsored_sponsored_proto_enumTypes[2]
+	return &file_actors_feature_billing_sponsored_sponsored_proto_enumTypes[2]
 }
 
 func (x ChannelTopic_Topic) Number() protoreflect.EnumNumber {
@@ -211,7 +211,7 @@ func (x ChannelTopic_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChannelTopic_Topic.Descriptor instead.
 func (ChannelTopic_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{16, 0}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{16, 0}
 }
 
 // A SponsoredMessage is an ad. Label it as sponsored, and render its text without formatting.
@@ -229,7 +229,7 @@ type SponsoredMessage struct {
 
 func (x *SponsoredMessage) Reset() {
 	*x = SponsoredMessage{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[0]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -241,7 +241,7 @@ func (x *SponsoredMessage) String() string {
 func (*SponsoredMessage) ProtoMessage() {}
 
 func (x *SponsoredMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[0]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -254,7 +254,7 @@ func (x *SponsoredMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SponsoredMessage.ProtoReflect.Descriptor instead.
 func (*SponsoredMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SponsoredMessage) GetCampaignId() uint64 {
@@ -308,7 +308,7 @@ type GetSponsoredRequest struct {
 
 func (x *GetSponsoredRequest) Reset() {
 	*x = GetSponsoredRequest{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[1]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -320,7 +320,7 @@ func (x *GetSponsoredRequest) String() string {
 func (*GetSponsoredRequest) ProtoMessage() {}
 
 func (x *GetSponsoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[1]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -333,7 +333,7 @@ func (x *GetSponsoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSponsoredRequest.ProtoReflect.Descriptor instead.
 func (*GetSponsoredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *GetSponsoredRequest) GetConversationId() uint64 {
@@ -352,7 +352,7 @@ type GetSponsoredResponse struct {
 
 func (x *GetSponsoredResponse) Reset() {
 	*x = GetSponsoredResponse{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[2]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +364,7 @@ func (x *GetSponsoredResponse) String() string {
 func (*GetSponsoredResponse) ProtoMessage() {}
 
 func (x *GetSponsoredResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[2]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +377,7 @@ func (x *GetSponsoredResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSponsoredResponse.ProtoReflect.Descriptor instead.
 func (*GetSponsoredResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetSponsoredResponse) GetMessage() *SponsoredMessage {
@@ -398,7 +398,7 @@ type RecordSponsoredRequest struct {
 
 func (x *RecordSponsoredRequest) Reset() {
 	*x = RecordSponsoredRequest{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[3]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -410,7 +410,7 @@ func (x *RecordSponsoredRequest) String() string {
 func (*RecordSponsoredRequest) ProtoMessage() {}
 
 func (x *RecordSponsoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[3]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -423,7 +423,7 @@ func (x *RecordSponsoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSponsoredRequest.ProtoReflect.Descriptor instead.
 func (*RecordSponsoredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RecordSponsoredRequest) GetConversationId() uint64 {
@@ -455,7 +455,7 @@ type RecordSponsoredResponse struct {
 
 func (x *RecordSponsoredResponse) Reset() {
 	*x = RecordSponsoredResponse{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[4]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -467,7 +467,7 @@ func (x *RecordSponsoredResponse) String() string {
 func (*RecordSponsoredResponse) ProtoMessage() {}
 
 func (x *RecordSponsoredResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[4]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -480,7 +480,7 @@ func (x *RecordSponsoredResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSponsoredResponse.ProtoReflect.Descriptor instead.
 func (*RecordSponsoredResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{4}
 }
 
 type GetChannelTopicRequest struct {
@@ -492,7 +492,7 @@ type GetChannelTopicRequest struct {
 
 func (x *GetChannelTopicRequest) Reset() {
 	*x = GetChannelTopicRequest{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[5]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -504,7 +504,7 @@ func (x *GetChannelTopicRequest) String() string {
 func (*GetChannelTopicRequest) ProtoMessage() {}
 
 func (x *GetChannelTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[5]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -517,7 +517,7 @@ func (x *GetChannelTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetChannelTopicRequest.ProtoReflect.Descriptor instead.
 func (*GetChannelTopicRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetChannelTopicRequest) GetConversationId() uint64 {
@@ -538,7 +538,7 @@ type GetChannelTopicResponse struct {
 
 func (x *GetChannelTopicResponse) Reset() {
 	*x = GetChannelTopicResponse{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[6]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +550,7 @@ func (x *GetChannelTopicResponse) String() string {
 func (*GetChannelTopicResponse) ProtoMessage() {}
 
 func (x *GetChannelTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[6]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,7 +563,7 @@ func (x *GetChannelTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetChannelTopicResponse.ProtoReflect.Descriptor instead.
 func (*GetChannelTopicResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetChannelTopicResponse) GetTopic() ChannelTopic_Topic {
@@ -599,7 +599,7 @@ type SetChannelTopicRequest struct {
 
 func (x *SetChannelTopicRequest) Reset() {
 	*x = SetChannelTopicRequest{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[7]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -611,7 +611,7 @@ func (x *SetChannelTopicRequest) String() string {
 func (*SetChannelTopicRequest) ProtoMessage() {}
 
 func (x *SetChannelTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[7]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -624,7 +624,7 @@ func (x *SetChannelTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelTopicRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelTopicRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SetChannelTopicRequest) GetConversationId() uint64 {
@@ -663,7 +663,7 @@ type SetChannelTopicResponse struct {
 
 func (x *SetChannelTopicResponse) Reset() {
 	*x = SetChannelTopicResponse{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[8]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +675,7 @@ func (x *SetChannelTopicResponse) String() string {
 func (*SetChannelTopicResponse) ProtoMessage() {}
 
 func (x *SetChannelTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[8]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +688,7 @@ func (x *SetChannelTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelTopicResponse.ProtoReflect.Descriptor instead.
 func (*SetChannelTopicResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{8}
 }
 
 type AdTargetableRequest struct {
@@ -701,7 +701,7 @@ type AdTargetableRequest struct {
 
 func (x *AdTargetableRequest) Reset() {
 	*x = AdTargetableRequest{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[9]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -713,7 +713,7 @@ func (x *AdTargetableRequest) String() string {
 func (*AdTargetableRequest) ProtoMessage() {}
 
 func (x *AdTargetableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[9]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -726,7 +726,7 @@ func (x *AdTargetableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdTargetableRequest.ProtoReflect.Descriptor instead.
 func (*AdTargetableRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AdTargetableRequest) GetUserId() string {
@@ -753,7 +753,7 @@ type AdTargetableResponse struct {
 
 func (x *AdTargetableResponse) Reset() {
 	*x = AdTargetableResponse{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[10]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +765,7 @@ func (x *AdTargetableResponse) String() string {
 func (*AdTargetableResponse) ProtoMessage() {}
 
 func (x *AdTargetableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[10]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +778,7 @@ func (x *AdTargetableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdTargetableResponse.ProtoReflect.Descriptor instead.
 func (*AdTargetableResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AdTargetableResponse) GetTargetable() bool {
@@ -808,7 +808,7 @@ type SelectSponsoredRequest struct {
 
 func (x *SelectSponsoredRequest) Reset() {
 	*x = SelectSponsoredRequest{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[11]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -820,7 +820,7 @@ func (x *SelectSponsoredRequest) String() string {
 func (*SelectSponsoredRequest) ProtoMessage() {}
 
 func (x *SelectSponsoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[11]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -833,7 +833,7 @@ func (x *SelectSponsoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectSponsoredRequest.ProtoReflect.Descriptor instead.
 func (*SelectSponsoredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SelectSponsoredRequest) GetConversationId() uint64 {
@@ -880,7 +880,7 @@ type AdPlacementRequest struct {
 
 func (x *AdPlacementRequest) Reset() {
 	*x = AdPlacementRequest{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[12]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +892,7 @@ func (x *AdPlacementRequest) String() string {
 func (*AdPlacementRequest) ProtoMessage() {}
 
 func (x *AdPlacementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[12]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +905,7 @@ func (x *AdPlacementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdPlacementRequest.ProtoReflect.Descriptor instead.
 func (*AdPlacementRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AdPlacementRequest) GetConversationId() uint64 {
@@ -925,7 +925,7 @@ type AdPlacementResponse struct {
 
 func (x *AdPlacementResponse) Reset() {
 	*x = AdPlacementResponse{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[13]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +937,7 @@ func (x *AdPlacementResponse) String() string {
 func (*AdPlacementResponse) ProtoMessage() {}
 
 func (x *AdPlacementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[13]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +950,7 @@ func (x *AdPlacementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdPlacementResponse.ProtoReflect.Descriptor instead.
 func (*AdPlacementResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AdPlacementResponse) GetTopic() ChannelTopic_Topic {
@@ -976,7 +976,7 @@ type HideSponsoredRequest struct {
 
 func (x *HideSponsoredRequest) Reset() {
 	*x = HideSponsoredRequest{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[14]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -988,7 +988,7 @@ func (x *HideSponsoredRequest) String() string {
 func (*HideSponsoredRequest) ProtoMessage() {}
 
 func (x *HideSponsoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[14]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1001,7 +1001,7 @@ func (x *HideSponsoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HideSponsoredRequest.ProtoReflect.Descriptor instead.
 func (*HideSponsoredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HideSponsoredRequest) GetMessage() *SponsoredMessage {
@@ -1019,7 +1019,7 @@ type HideSponsoredResponse struct {
 
 func (x *HideSponsoredResponse) Reset() {
 	*x = HideSponsoredResponse{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[15]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1031,7 @@ func (x *HideSponsoredResponse) String() string {
 func (*HideSponsoredResponse) ProtoMessage() {}
 
 func (x *HideSponsoredResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[15]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1044,7 @@ func (x *HideSponsoredResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HideSponsoredResponse.ProtoReflect.Descriptor instead.
 func (*HideSponsoredResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{15}
 }
 
 // ChannelTopic is what a channel's admins have declared about it. It is never derived from posts.
@@ -1058,7 +1058,7 @@ type ChannelTopic struct {
 
 func (x *ChannelTopic) Reset() {
 	*x = ChannelTopic{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[16]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1070,7 +1070,7 @@ func (x *ChannelTopic) String() string {
 func (*ChannelTopic) ProtoMessage() {}
 
 func (x *ChannelTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[16]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1083,7 +1083,7 @@ func (x *ChannelTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelTopic.ProtoReflect.Descriptor instead.
 func (*ChannelTopic) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ChannelTopic) GetTopic() ChannelTopic_Topic {
@@ -1113,7 +1113,7 @@ type UserCampaign struct {
 
 func (x *UserCampaign) Reset() {
 	*x = UserCampaign{}
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[17]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1125,7 @@ func (x *UserCampaign) String() string {
 func (*UserCampaign) ProtoMessage() {}
 
 func (x *UserCampaign) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sponsored_sponsored_proto_msgTypes[17]
+	mi := &file_actors_feature_billing_sponsored_sponsored_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1138,7 @@ func (x *UserCampaign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserCampaign.ProtoReflect.Descriptor instead.
 func (*UserCampaign) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sponsored_sponsored_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UserCampaign) GetAdvertiser() string {
@@ -1169,11 +1169,11 @@ func (x *UserCampaign) GetUntil() int64 {
 	return 0
 }
 
-var File_actors_feature_sponsored_sponsored_proto protoreflect.FileDescriptor
+var File_actors_feature_billing_sponsored_sponsored_proto protoreflect.FileDescriptor
 
-const file_actors_feature_sponsored_sponsored_proto_rawDesc = "" +
+const file_actors_feature_billing_sponsored_sponsored_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/sponsored/sponsored.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xc3\x02\n" +
+	"0actors/feature/billing/sponsored/sponsored.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xc3\x02\n" +
 	"\x10SponsoredMessage\x12\x1f\n" +
 	"\vcampaign_id\x18\x01 \x01(\x04R\n" +
 	"campaignId\x12\x1e\n" +
@@ -1294,20 +1294,20 @@ const file_actors_feature_sponsored_sponsored_proto_rawDesc = "" +
 	"\vin audience\x1a*в списке рекламодателя\"\x18在广告主的名单中Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_sponsored_sponsored_proto_rawDescOnce sync.Once
-	file_actors_feature_sponsored_sponsored_proto_rawDescData []byte
+	file_actors_feature_billing_sponsored_sponsored_proto_rawDescOnce sync.Once
+	file_actors_feature_billing_sponsored_sponsored_proto_rawDescData []byte
 )
 
-func file_actors_feature_sponsored_sponsored_proto_rawDescGZIP() []byte {
-	file_actors_feature_sponsored_sponsored_proto_rawDescOnce.Do(func() {
-		file_actors_feature_sponsored_sponsored_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_sponsored_sponsored_proto_rawDesc), len(file_actors_feature_sponsored_sponsored_proto_rawDesc)))
+func file_actors_feature_billing_sponsored_sponsored_proto_rawDescGZIP() []byte {
+	file_actors_feature_billing_sponsored_sponsored_proto_rawDescOnce.Do(func() {
+		file_actors_feature_billing_sponsored_sponsored_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_billing_sponsored_sponsored_proto_rawDesc), len(file_actors_feature_billing_sponsored_sponsored_proto_rawDesc)))
 	})
-	return file_actors_feature_sponsored_sponsored_proto_rawDescData
+	return file_actors_feature_billing_sponsored_sponsored_proto_rawDescData
 }
 
-var file_actors_feature_sponsored_sponsored_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_sponsored_sponsored_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
-var file_actors_feature_sponsored_sponsored_proto_goTypes = []any{
+var file_actors_feature_billing_sponsored_sponsored_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_billing_sponsored_sponsored_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_actors_feature_billing_sponsored_sponsored_proto_goTypes = []any{
 	(SponsoredMessage_Reason)(0),       // 0: kith.v1.SponsoredMessage.Reason
 	(RecordSponsoredRequest_Action)(0), // 1: kith.v1.RecordSponsoredRequest.Action
 	(ChannelTopic_Topic)(0),            // 2: kith.v1.ChannelTopic.Topic
@@ -1330,7 +1330,7 @@ var file_actors_feature_sponsored_sponsored_proto_goTypes = []any{
 	(*ChannelTopic)(nil),               // 19: kith.v1.ChannelTopic
 	(*UserCampaign)(nil),               // 20: kith.v1.UserCampaign
 }
-var file_actors_feature_sponsored_sponsored_proto_depIdxs = []int32{
+var file_actors_feature_billing_sponsored_sponsored_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.SponsoredMessage.reasons:type_name -> kith.v1.SponsoredMessage.Reason
 	3,  // 1: kith.v1.GetSponsoredResponse.message:type_name -> kith.v1.SponsoredMessage
 	1,  // 2: kith.v1.RecordSponsoredRequest.action:type_name -> kith.v1.RecordSponsoredRequest.Action
@@ -1362,9 +1362,9 @@ var file_actors_feature_sponsored_sponsored_proto_depIdxs = []int32{
 	0,  // [0:8] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_sponsored_sponsored_proto_init() }
-func file_actors_feature_sponsored_sponsored_proto_init() {
-	if File_actors_feature_sponsored_sponsored_proto != nil {
+func init() { file_actors_feature_billing_sponsored_sponsored_proto_init() }
+func file_actors_feature_billing_sponsored_sponsored_proto_init() {
+	if File_actors_feature_billing_sponsored_sponsored_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1372,18 +1372,18 @@ func file_actors_feature_sponsored_sponsored_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_sponsored_sponsored_proto_rawDesc), len(file_actors_feature_sponsored_sponsored_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_billing_sponsored_sponsored_proto_rawDesc), len(file_actors_feature_billing_sponsored_sponsored_proto_rawDesc)),
 			NumEnums:      3,
 			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_sponsored_sponsored_proto_goTypes,
-		DependencyIndexes: file_actors_feature_sponsored_sponsored_proto_depIdxs,
-		EnumInfos:         file_actors_feature_sponsored_sponsored_proto_enumTypes,
-		MessageInfos:      file_actors_feature_sponsored_sponsored_proto_msgTypes,
+		GoTypes:           file_actors_feature_billing_sponsored_sponsored_proto_goTypes,
+		DependencyIndexes: file_actors_feature_billing_sponsored_sponsored_proto_depIdxs,
+		EnumInfos:         file_actors_feature_billing_sponsored_sponsored_proto_enumTypes,
+		MessageInfos:      file_actors_feature_billing_sponsored_sponsored_proto_msgTypes,
 	}.Build()
-	File_actors_feature_sponsored_sponsored_proto = out.File
-	file_actors_feature_sponsored_sponsored_proto_goTypes = nil
-	file_actors_feature_sponsored_sponsored_proto_depIdxs = nil
+	File_actors_feature_billing_sponsored_sponsored_proto = out.File
+	file_actors_feature_billing_sponsored_sponsored_proto_goTypes = nil
+	file_actors_feature_billing_sponsored_sponsored_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/staff/staff.proto
+// source: actors/feature/moderation/staff/staff.proto
 
 package pb
 
@@ -60,11 +60,11 @@ func (x StaffAlerted_Reason) String() string {
 }
 
 func (StaffAlerted_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_staff_staff_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_moderation_staff_staff_proto_enumTypes[0].Descriptor()
 }
 
 func (StaffAlerted_Reason) Type() protoreflect.EnumType {
-	return &file_actors_feature_staff_staff_proto_enumTypes[0]
+	return &file_actors_feature_moderation_staff_staff_proto_enumTypes[0]
 }
 
 func (x StaffAlerted_Reason) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x StaffAlerted_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StaffAlerted_Reason.Descriptor instead.
 func (StaffAlerted_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{17, 0}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{17, 0}
 }
 
 type StaffMember_Role int32
@@ -118,11 +118,11 @@ func (x StaffMember_Role) String() string {
 }
 
 func (StaffMember_Role) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_staff_staff_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_moderation_staff_staff_proto_enumTypes[1].Descriptor()
 }
 
 func (StaffMember_Role) Type() protoreflect.EnumType {
-	return &file_actors_feature_staff_staff_proto_enumTypes[1]
+	return &file_actors_feature_moderation_staff_staff_proto_enumTypes[1]
 }
 
 func (x StaffMember_Role) Number() protoreflect.EnumNumber {
@@ -131,7 +131,7 @@ func (x StaffMember_Role) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StaffMember_Role.Descriptor instead.
 func (StaffMember_Role) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{19, 0}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type StaffRolesRequest struct {
@@ -142,7 +142,7 @@ type StaffRolesRequest struct {
 
 func (x *StaffRolesRequest) Reset() {
 	*x = StaffRolesRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -154,7 +154,7 @@ func (x *StaffRolesRequest) String() string {
 func (*StaffRolesRequest) ProtoMessage() {}
 
 func (x *StaffRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[0]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -167,7 +167,7 @@ func (x *StaffRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StaffRolesRequest.ProtoReflect.Descriptor instead.
 func (*StaffRolesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{0}
 }
 
 type StaffRolesResponse struct {
@@ -181,7 +181,7 @@ type StaffRolesResponse struct {
 
 func (x *StaffRolesResponse) Reset() {
 	*x = StaffRolesResponse{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -193,7 +193,7 @@ func (x *StaffRolesResponse) String() string {
 func (*StaffRolesResponse) ProtoMessage() {}
 
 func (x *StaffRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[1]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -206,7 +206,7 @@ func (x *StaffRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StaffRolesResponse.ProtoReflect.Descriptor instead.
 func (*StaffRolesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *StaffRolesResponse) GetRoles() []StaffMember_Role {
@@ -231,7 +231,7 @@ type ListStaffRequest struct {
 
 func (x *ListStaffRequest) Reset() {
 	*x = ListStaffRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -243,7 +243,7 @@ func (x *ListStaffRequest) String() string {
 func (*ListStaffRequest) ProtoMessage() {}
 
 func (x *ListStaffRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[2]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -256,7 +256,7 @@ func (x *ListStaffRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStaffRequest.ProtoReflect.Descriptor instead.
 func (*ListStaffRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{2}
 }
 
 type ListStaffResponse struct {
@@ -268,7 +268,7 @@ type ListStaffResponse struct {
 
 func (x *ListStaffResponse) Reset() {
 	*x = ListStaffResponse{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -280,7 +280,7 @@ func (x *ListStaffResponse) String() string {
 func (*ListStaffResponse) ProtoMessage() {}
 
 func (x *ListStaffResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[3]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -293,7 +293,7 @@ func (x *ListStaffResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStaffResponse.ProtoReflect.Descriptor instead.
 func (*ListStaffResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListStaffResponse) GetMembers() []*StaffRosterEntry {
@@ -314,7 +314,7 @@ type SetStaffRolesRequest struct {
 
 func (x *SetStaffRolesRequest) Reset() {
 	*x = SetStaffRolesRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -326,7 +326,7 @@ func (x *SetStaffRolesRequest) String() string {
 func (*SetStaffRolesRequest) ProtoMessage() {}
 
 func (x *SetStaffRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[4]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -339,7 +339,7 @@ func (x *SetStaffRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStaffRolesRequest.ProtoReflect.Descriptor instead.
 func (*SetStaffRolesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SetStaffRolesRequest) GetRequestId() string {
@@ -371,7 +371,7 @@ type SetStaffRolesResponse struct {
 
 func (x *SetStaffRolesResponse) Reset() {
 	*x = SetStaffRolesResponse{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -383,7 +383,7 @@ func (x *SetStaffRolesResponse) String() string {
 func (*SetStaffRolesResponse) ProtoMessage() {}
 
 func (x *SetStaffRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[5]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -396,7 +396,7 @@ func (x *SetStaffRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStaffRolesResponse.ProtoReflect.Descriptor instead.
 func (*SetStaffRolesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{5}
 }
 
 type GrantStaffRolesRequest struct {
@@ -410,7 +410,7 @@ type GrantStaffRolesRequest struct {
 
 func (x *GrantStaffRolesRequest) Reset() {
 	*x = GrantStaffRolesRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -422,7 +422,7 @@ func (x *GrantStaffRolesRequest) String() string {
 func (*GrantStaffRolesRequest) ProtoMessage() {}
 
 func (x *GrantStaffRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[6]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -435,7 +435,7 @@ func (x *GrantStaffRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantStaffRolesRequest.ProtoReflect.Descriptor instead.
 func (*GrantStaffRolesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GrantStaffRolesRequest) GetRequestId() string {
@@ -467,7 +467,7 @@ type GrantStaffRolesResponse struct {
 
 func (x *GrantStaffRolesResponse) Reset() {
 	*x = GrantStaffRolesResponse{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -479,7 +479,7 @@ func (x *GrantStaffRolesResponse) String() string {
 func (*GrantStaffRolesResponse) ProtoMessage() {}
 
 func (x *GrantStaffRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[7]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -492,7 +492,7 @@ func (x *GrantStaffRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantStaffRolesResponse.ProtoReflect.Descriptor instead.
 func (*GrantStaffRolesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{7}
 }
 
 type ChangeStaffRolesRequest struct {
@@ -506,7 +506,7 @@ type ChangeStaffRolesRequest struct {
 
 func (x *ChangeStaffRolesRequest) Reset() {
 	*x = ChangeStaffRolesRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -518,7 +518,7 @@ func (x *ChangeStaffRolesRequest) String() string {
 func (*ChangeStaffRolesRequest) ProtoMessage() {}
 
 func (x *ChangeStaffRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[8]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -531,7 +531,7 @@ func (x *ChangeStaffRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeStaffRolesRequest.ProtoReflect.Descriptor instead.
 func (*ChangeStaffRolesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ChangeStaffRolesRequest) GetUserId() string {
@@ -565,7 +565,7 @@ type CheckStaffRolesRequest struct {
 
 func (x *CheckStaffRolesRequest) Reset() {
 	*x = CheckStaffRolesRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +577,7 @@ func (x *CheckStaffRolesRequest) String() string {
 func (*CheckStaffRolesRequest) ProtoMessage() {}
 
 func (x *CheckStaffRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[9]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +590,7 @@ func (x *CheckStaffRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckStaffRolesRequest.ProtoReflect.Descriptor instead.
 func (*CheckStaffRolesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CheckStaffRolesRequest) GetUserId() string {
@@ -615,7 +615,7 @@ type CheckStaffRolesResponse struct {
 
 func (x *CheckStaffRolesResponse) Reset() {
 	*x = CheckStaffRolesResponse{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +627,7 @@ func (x *CheckStaffRolesResponse) String() string {
 func (*CheckStaffRolesResponse) ProtoMessage() {}
 
 func (x *CheckStaffRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[10]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +640,7 @@ func (x *CheckStaffRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckStaffRolesResponse.ProtoReflect.Descriptor instead.
 func (*CheckStaffRolesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{10}
 }
 
 type StaffRosterRequest struct {
@@ -651,7 +651,7 @@ type StaffRosterRequest struct {
 
 func (x *StaffRosterRequest) Reset() {
 	*x = StaffRosterRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -663,7 +663,7 @@ func (x *StaffRosterRequest) String() string {
 func (*StaffRosterRequest) ProtoMessage() {}
 
 func (x *StaffRosterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[11]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -676,7 +676,7 @@ func (x *StaffRosterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StaffRosterRequest.ProtoReflect.Descriptor instead.
 func (*StaffRosterRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{11}
 }
 
 type UpdateStaffRosterRequest struct {
@@ -688,7 +688,7 @@ type UpdateStaffRosterRequest struct {
 
 func (x *UpdateStaffRosterRequest) Reset() {
 	*x = UpdateStaffRosterRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +700,7 @@ func (x *UpdateStaffRosterRequest) String() string {
 func (*UpdateStaffRosterRequest) ProtoMessage() {}
 
 func (x *UpdateStaffRosterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[12]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +713,7 @@ func (x *UpdateStaffRosterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateStaffRosterRequest.ProtoReflect.Descriptor instead.
 func (*UpdateStaffRosterRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UpdateStaffRosterRequest) GetMember() *StaffRosterEntry {
@@ -731,7 +731,7 @@ type UpdateStaffRosterResponse struct {
 
 func (x *UpdateStaffRosterResponse) Reset() {
 	*x = UpdateStaffRosterResponse{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +743,7 @@ func (x *UpdateStaffRosterResponse) String() string {
 func (*UpdateStaffRosterResponse) ProtoMessage() {}
 
 func (x *UpdateStaffRosterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[13]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +756,7 @@ func (x *UpdateStaffRosterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateStaffRosterResponse.ProtoReflect.Descriptor instead.
 func (*UpdateStaffRosterResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{13}
 }
 
 type AlertStaffRequest struct {
@@ -768,7 +768,7 @@ type AlertStaffRequest struct {
 
 func (x *AlertStaffRequest) Reset() {
 	*x = AlertStaffRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -780,7 +780,7 @@ func (x *AlertStaffRequest) String() string {
 func (*AlertStaffRequest) ProtoMessage() {}
 
 func (x *AlertStaffRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[14]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -793,7 +793,7 @@ func (x *AlertStaffRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertStaffRequest.ProtoReflect.Descriptor instead.
 func (*AlertStaffRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AlertStaffRequest) GetAlert() *StaffAlerted {
@@ -811,7 +811,7 @@ type AlertStaffResponse struct {
 
 func (x *AlertStaffResponse) Reset() {
 	*x = AlertStaffResponse{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -823,7 +823,7 @@ func (x *AlertStaffResponse) String() string {
 func (*AlertStaffResponse) ProtoMessage() {}
 
 func (x *AlertStaffResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[15]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -836,7 +836,7 @@ func (x *AlertStaffResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertStaffResponse.ProtoReflect.Descriptor instead.
 func (*AlertStaffResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{15}
 }
 
 // StaffRolesChanged is sent to a user when their roles change. Call Staff.Roles to get them.
@@ -848,7 +848,7 @@ type StaffRolesChanged struct {
 
 func (x *StaffRolesChanged) Reset() {
 	*x = StaffRolesChanged{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -860,7 +860,7 @@ func (x *StaffRolesChanged) String() string {
 func (*StaffRolesChanged) ProtoMessage() {}
 
 func (x *StaffRolesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[16]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -873,7 +873,7 @@ func (x *StaffRolesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StaffRolesChanged.ProtoReflect.Descriptor instead.
 func (*StaffRolesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{16}
 }
 
 // StaffAlerted is sent to the staff of a queue when one of its cases needs attention.
@@ -888,7 +888,7 @@ type StaffAlerted struct {
 
 func (x *StaffAlerted) Reset() {
 	*x = StaffAlerted{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -900,7 +900,7 @@ func (x *StaffAlerted) String() string {
 func (*StaffAlerted) ProtoMessage() {}
 
 func (x *StaffAlerted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[17]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -913,7 +913,7 @@ func (x *StaffAlerted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StaffAlerted.ProtoReflect.Descriptor instead.
 func (*StaffAlerted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *StaffAlerted) GetCaseId() uint64 {
@@ -948,7 +948,7 @@ type StaffRosterEntry struct {
 
 func (x *StaffRosterEntry) Reset() {
 	*x = StaffRosterEntry{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +960,7 @@ func (x *StaffRosterEntry) String() string {
 func (*StaffRosterEntry) ProtoMessage() {}
 
 func (x *StaffRosterEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[18]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +973,7 @@ func (x *StaffRosterEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StaffRosterEntry.ProtoReflect.Descriptor instead.
 func (*StaffRosterEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StaffRosterEntry) GetUserId() string {
@@ -1000,7 +1000,7 @@ type StaffMember struct {
 
 func (x *StaffMember) Reset() {
 	*x = StaffMember{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1012,7 @@ func (x *StaffMember) String() string {
 func (*StaffMember) ProtoMessage() {}
 
 func (x *StaffMember) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[19]
+	mi := &file_actors_feature_moderation_staff_staff_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1025,7 @@ func (x *StaffMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StaffMember.ProtoReflect.Descriptor instead.
 func (*StaffMember) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_moderation_staff_staff_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StaffMember) GetRoles() []StaffMember_Role {
@@ -1035,11 +1035,11 @@ func (x *StaffMember) GetRoles() []StaffMember_Role {
 	return nil
 }
 
-var File_actors_feature_staff_staff_proto protoreflect.FileDescriptor
+var File_actors_feature_moderation_staff_staff_proto protoreflect.FileDescriptor
 
-const file_actors_feature_staff_staff_proto_rawDesc = "" +
+const file_actors_feature_moderation_staff_staff_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/staff/staff.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x13\n" +
+	"+actors/feature/moderation/staff/staff.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x13\n" +
 	"\x11StaffRolesRequest\"{\n" +
 	"\x12StaffRolesResponse\x12/\n" +
 	"\x05roles\x18\x01 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x05roles\x124\n" +
@@ -1112,20 +1112,20 @@ const file_actors_feature_staff_staff_proto_rawDesc = "" +
 	"\x1ato record your staff roles\x1a>чтобы хранить ваши служебные роли\"\x1e记录你的工作人员角色Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_staff_staff_proto_rawDescOnce sync.Once
-	file_actors_feature_staff_staff_proto_rawDescData []byte
+	file_actors_feature_moderation_staff_staff_proto_rawDescOnce sync.Once
+	file_actors_feature_moderation_staff_staff_proto_rawDescData []byte
 )
 
-func file_actors_feature_staff_staff_proto_rawDescGZIP() []byte {
-	file_actors_feature_staff_staff_proto_rawDescOnce.Do(func() {
-		file_actors_feature_staff_staff_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_staff_staff_proto_rawDesc), len(file_actors_feature_staff_staff_proto_rawDesc)))
+func file_actors_feature_moderation_staff_staff_proto_rawDescGZIP() []byte {
+	file_actors_feature_moderation_staff_staff_proto_rawDescOnce.Do(func() {
+		file_actors_feature_moderation_staff_staff_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_staff_staff_proto_rawDesc), len(file_actors_feature_moderation_staff_staff_proto_rawDesc)))
 	})
-	return file_actors_feature_staff_staff_proto_rawDescData
+	return file_actors_feature_moderation_staff_staff_proto_rawDescData
 }
 
-var file_actors_feature_staff_staff_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_staff_staff_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
-var file_actors_feature_staff_staff_proto_goTypes = []any{
+var file_actors_feature_moderation_staff_staff_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_moderation_staff_staff_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_actors_feature_moderation_staff_staff_proto_goTypes = []any{
 	(StaffAlerted_Reason)(0),          // 0: kith.v1.StaffAlerted.Reason
 	(StaffMember_Role)(0),             // 1: kith.v1.StaffMember.Role
 	(*StaffRolesRequest)(nil),         // 2: kith.v1.StaffRolesRequest
@@ -1149,7 +1149,7 @@ var file_actors_feature_staff_staff_proto_goTypes = []any{
 	(*StaffRosterEntry)(nil),          // 20: kith.v1.StaffRosterEntry
 	(*StaffMember)(nil),               // 21: kith.v1.StaffMember
 }
-var file_actors_feature_staff_staff_proto_depIdxs = []int32{
+var file_actors_feature_moderation_staff_staff_proto_depIdxs = []int32{
 	1,  // 0: kith.v1.StaffRolesResponse.roles:type_name -> kith.v1.StaffMember.Role
 	20, // 1: kith.v1.ListStaffResponse.members:type_name -> kith.v1.StaffRosterEntry
 	1,  // 2: kith.v1.SetStaffRolesRequest.roles:type_name -> kith.v1.StaffMember.Role
@@ -1188,9 +1188,9 @@ var file_actors_feature_staff_staff_proto_depIdxs = []int32{
 	0,  // [0:13] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_staff_staff_proto_init() }
-func file_actors_feature_staff_staff_proto_init() {
-	if File_actors_feature_staff_staff_proto != nil {
+func init() { file_actors_feature_moderation_staff_staff_proto_init() }
+func file_actors_feature_moderation_staff_staff_proto_init() {
+	if File_actors_feature_moderation_staff_staff_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1198,18 +1198,18 @@ func file_actors_feature_staff_staff_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_staff_staff_proto_rawDesc), len(file_actors_feature_staff_staff_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_moderation_staff_staff_proto_rawDesc), len(file_actors_feature_moderation_staff_staff_proto_rawDesc)),
 			NumEnums:      2,
 			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_staff_staff_proto_goTypes,
-		DependencyIndexes: file_actors_feature_staff_staff_proto_depIdxs,
-		EnumInfos:         file_actors_feature_staff_staff_proto_enumTypes,
-		MessageInfos:      file_actors_feature_staff_staff_proto_msgTypes,
+		GoTypes:           file_actors_feature_moderation_staff_staff_proto_goTypes,
+		DependencyIndexes: file_actors_feature_moderation_staff_staff_proto_depIdxs,
+		EnumInfos:         file_actors_feature_moderation_staff_staff_proto_enumTypes,
+		MessageInfos:      file_actors_feature_moderation_staff_staff_proto_msgTypes,
 	}.Build()
-	File_actors_feature_staff_staff_proto = out.File
-	file_actors_feature_staff_staff_proto_goTypes = nil
-	file_actors_feature_staff_staff_proto_depIdxs = nil
+	File_actors_feature_moderation_staff_staff_proto = out.File
+	file_actors_feature_moderation_staff_staff_proto_goTypes = nil
+	file_actors_feature_moderation_staff_staff_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/stickers/stickers.proto
+// source: actors/feature/messaging/stickers/stickers.proto
 
 package pb
 
@@ -35,7 +35,7 @@ type StickerPack struct {
 
 func (x *StickerPack) Reset() {
 	*x = StickerPack{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -47,7 +47,7 @@ func (x *StickerPack) String() string {
 func (*StickerPack) ProtoMessage() {}
 
 func (x *StickerPack) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -60,7 +60,7 @@ func (x *StickerPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StickerPack.ProtoReflect.Descriptor instead.
 func (*StickerPack) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *StickerPack) GetPackId() string {
@@ -111,7 +111,7 @@ type StickerSource struct {
 
 func (x *StickerSource) Reset() {
 	*x = StickerSource{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -123,7 +123,7 @@ func (x *StickerSource) String() string {
 func (*StickerSource) ProtoMessage() {}
 
 func (x *StickerSource) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -136,7 +136,7 @@ func (x *StickerSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StickerSource.ProtoReflect.Descriptor instead.
 func (*StickerSource) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *StickerSource) GetRef() string {
@@ -161,7 +161,7 @@ type ListStickersRequest struct {
 
 func (x *ListStickersRequest) Reset() {
 	*x = ListStickersRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -173,7 +173,7 @@ func (x *ListStickersRequest) String() string {
 func (*ListStickersRequest) ProtoMessage() {}
 
 func (x *ListStickersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -186,7 +186,7 @@ func (x *ListStickersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStickersRequest.ProtoReflect.Descriptor instead.
 func (*ListStickersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{2}
 }
 
 type ListStickersResponse struct {
@@ -199,7 +199,7 @@ type ListStickersResponse struct {
 
 func (x *ListStickersResponse) Reset() {
 	*x = ListStickersResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -211,7 +211,7 @@ func (x *ListStickersResponse) String() string {
 func (*ListStickersResponse) ProtoMessage() {}
 
 func (x *ListStickersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -224,7 +224,7 @@ func (x *ListStickersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStickersResponse.ProtoReflect.Descriptor instead.
 func (*ListStickersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListStickersResponse) GetPacks() []*StickerPack {
@@ -250,7 +250,7 @@ type GetStickerPackRequest struct {
 
 func (x *GetStickerPackRequest) Reset() {
 	*x = GetStickerPackRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -262,7 +262,7 @@ func (x *GetStickerPackRequest) String() string {
 func (*GetStickerPackRequest) ProtoMessage() {}
 
 func (x *GetStickerPackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -275,7 +275,7 @@ func (x *GetStickerPackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStickerPackRequest.ProtoReflect.Descriptor instead.
 func (*GetStickerPackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetStickerPackRequest) GetPackId() string {
@@ -295,7 +295,7 @@ type GetStickerPackResponse struct {
 
 func (x *GetStickerPackResponse) Reset() {
 	*x = GetStickerPackResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -307,7 +307,7 @@ func (x *GetStickerPackResponse) String() string {
 func (*GetStickerPackResponse) ProtoMessage() {}
 
 func (x *GetStickerPackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -320,7 +320,7 @@ func (x *GetStickerPackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStickerPackResponse.ProtoReflect.Descriptor instead.
 func (*GetStickerPackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetStickerPackResponse) GetPack() *StickerPack {
@@ -348,7 +348,7 @@ type CreateStickerPackRequest struct {
 
 func (x *CreateStickerPackRequest) Reset() {
 	*x = CreateStickerPackRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -360,7 +360,7 @@ func (x *CreateStickerPackRequest) String() string {
 func (*CreateStickerPackRequest) ProtoMessage() {}
 
 func (x *CreateStickerPackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -373,7 +373,7 @@ func (x *CreateStickerPackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateStickerPackRequest.ProtoReflect.Descriptor instead.
 func (*CreateStickerPackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CreateStickerPackRequest) GetRequestId() string {
@@ -406,7 +406,7 @@ type CreateStickerPackResponse struct {
 
 func (x *CreateStickerPackResponse) Reset() {
 	*x = CreateStickerPackResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -418,7 +418,7 @@ func (x *CreateStickerPackResponse) String() string {
 func (*CreateStickerPackResponse) ProtoMessage() {}
 
 func (x *CreateStickerPackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -431,7 +431,7 @@ func (x *CreateStickerPackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateStickerPackResponse.ProtoReflect.Descriptor instead.
 func (*CreateStickerPackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateStickerPackResponse) GetPackId() string {
@@ -453,7 +453,7 @@ type UpdateStickerPackRequest struct {
 
 func (x *UpdateStickerPackRequest) Reset() {
 	*x = UpdateStickerPackRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +465,7 @@ func (x *UpdateStickerPackRequest) String() string {
 func (*UpdateStickerPackRequest) ProtoMessage() {}
 
 func (x *UpdateStickerPackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +478,7 @@ func (x *UpdateStickerPackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateStickerPackRequest.ProtoReflect.Descriptor instead.
 func (*UpdateStickerPackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UpdateStickerPackRequest) GetRequestId() string {
@@ -517,7 +517,7 @@ type UpdateStickerPackResponse struct {
 
 func (x *UpdateStickerPackResponse) Reset() {
 	*x = UpdateStickerPackResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -529,7 +529,7 @@ func (x *UpdateStickerPackResponse) String() string {
 func (*UpdateStickerPackResponse) ProtoMessage() {}
 
 func (x *UpdateStickerPackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -542,7 +542,7 @@ func (x *UpdateStickerPackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateStickerPackResponse.ProtoReflect.Descriptor instead.
 func (*UpdateStickerPackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{9}
 }
 
 type DeleteStickerPackRequest struct {
@@ -555,7 +555,7 @@ type DeleteStickerPackRequest struct {
 
 func (x *DeleteStickerPackRequest) Reset() {
 	*x = DeleteStickerPackRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +567,7 @@ func (x *DeleteStickerPackRequest) String() string {
 func (*DeleteStickerPackRequest) ProtoMessage() {}
 
 func (x *DeleteStickerPackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +580,7 @@ func (x *DeleteStickerPackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStickerPackRequest.ProtoReflect.Descriptor instead.
 func (*DeleteStickerPackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeleteStickerPackRequest) GetRequestId() string {
@@ -605,7 +605,7 @@ type DeleteStickerPackResponse struct {
 
 func (x *DeleteStickerPackResponse) Reset() {
 	*x = DeleteStickerPackResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -617,7 +617,7 @@ func (x *DeleteStickerPackResponse) String() string {
 func (*DeleteStickerPackResponse) ProtoMessage() {}
 
 func (x *DeleteStickerPackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -630,7 +630,7 @@ func (x *DeleteStickerPackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStickerPackResponse.ProtoReflect.Descriptor instead.
 func (*DeleteStickerPackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{11}
 }
 
 type InstallStickerPackRequest struct {
@@ -643,7 +643,7 @@ type InstallStickerPackRequest struct {
 
 func (x *InstallStickerPackRequest) Reset() {
 	*x = InstallStickerPackRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +655,7 @@ func (x *InstallStickerPackRequest) String() string {
 func (*InstallStickerPackRequest) ProtoMessage() {}
 
 func (x *InstallStickerPackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +668,7 @@ func (x *InstallStickerPackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstallStickerPackRequest.ProtoReflect.Descriptor instead.
 func (*InstallStickerPackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *InstallStickerPackRequest) GetRequestId() string {
@@ -693,7 +693,7 @@ type InstallStickerPackResponse struct {
 
 func (x *InstallStickerPackResponse) Reset() {
 	*x = InstallStickerPackResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -705,7 +705,7 @@ func (x *InstallStickerPackResponse) String() string {
 func (*InstallStickerPackResponse) ProtoMessage() {}
 
 func (x *InstallStickerPackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -718,7 +718,7 @@ func (x *InstallStickerPackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstallStickerPackResponse.ProtoReflect.Descriptor instead.
 func (*InstallStickerPackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{13}
 }
 
 type UninstallStickerPackRequest struct {
@@ -731,7 +731,7 @@ type UninstallStickerPackRequest struct {
 
 func (x *UninstallStickerPackRequest) Reset() {
 	*x = UninstallStickerPackRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +743,7 @@ func (x *UninstallStickerPackRequest) String() string {
 func (*UninstallStickerPackRequest) ProtoMessage() {}
 
 func (x *UninstallStickerPackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +756,7 @@ func (x *UninstallStickerPackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninstallStickerPackRequest.ProtoReflect.Descriptor instead.
 func (*UninstallStickerPackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UninstallStickerPackRequest) GetRequestId() string {
@@ -781,7 +781,7 @@ type UninstallStickerPackResponse struct {
 
 func (x *UninstallStickerPackResponse) Reset() {
 	*x = UninstallStickerPackResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -793,7 +793,7 @@ func (x *UninstallStickerPackResponse) String() string {
 func (*UninstallStickerPackResponse) ProtoMessage() {}
 
 func (x *UninstallStickerPackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -806,7 +806,7 @@ func (x *UninstallStickerPackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninstallStickerPackResponse.ProtoReflect.Descriptor instead.
 func (*UninstallStickerPackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{15}
 }
 
 type ClearRecentStickersRequest struct {
@@ -818,7 +818,7 @@ type ClearRecentStickersRequest struct {
 
 func (x *ClearRecentStickersRequest) Reset() {
 	*x = ClearRecentStickersRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -830,7 +830,7 @@ func (x *ClearRecentStickersRequest) String() string {
 func (*ClearRecentStickersRequest) ProtoMessage() {}
 
 func (x *ClearRecentStickersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -843,7 +843,7 @@ func (x *ClearRecentStickersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearRecentStickersRequest.ProtoReflect.Descriptor instead.
 func (*ClearRecentStickersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ClearRecentStickersRequest) GetRequestId() string {
@@ -861,7 +861,7 @@ type ClearRecentStickersResponse struct {
 
 func (x *ClearRecentStickersResponse) Reset() {
 	*x = ClearRecentStickersResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -873,7 +873,7 @@ func (x *ClearRecentStickersResponse) String() string {
 func (*ClearRecentStickersResponse) ProtoMessage() {}
 
 func (x *ClearRecentStickersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -886,7 +886,7 @@ func (x *ClearRecentStickersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearRecentStickersResponse.ProtoReflect.Descriptor instead.
 func (*ClearRecentStickersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{17}
 }
 
 type TakeDownStickerPackRequest struct {
@@ -899,7 +899,7 @@ type TakeDownStickerPackRequest struct {
 
 func (x *TakeDownStickerPackRequest) Reset() {
 	*x = TakeDownStickerPackRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +911,7 @@ func (x *TakeDownStickerPackRequest) String() string {
 func (*TakeDownStickerPackRequest) ProtoMessage() {}
 
 func (x *TakeDownStickerPackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +924,7 @@ func (x *TakeDownStickerPackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeDownStickerPackRequest.ProtoReflect.Descriptor instead.
 func (*TakeDownStickerPackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TakeDownStickerPackRequest) GetRequestId() string {
@@ -949,7 +949,7 @@ type TakeDownStickerPackResponse struct {
 
 func (x *TakeDownStickerPackResponse) Reset() {
 	*x = TakeDownStickerPackResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +961,7 @@ func (x *TakeDownStickerPackResponse) String() string {
 func (*TakeDownStickerPackResponse) ProtoMessage() {}
 
 func (x *TakeDownStickerPackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +974,7 @@ func (x *TakeDownStickerPackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeDownStickerPackResponse.ProtoReflect.Descriptor instead.
 func (*TakeDownStickerPackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{19}
 }
 
 type ReadStickerPackRequest struct {
@@ -988,7 +988,7 @@ type ReadStickerPackRequest struct {
 
 func (x *ReadStickerPackRequest) Reset() {
 	*x = ReadStickerPackRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1000,7 +1000,7 @@ func (x *ReadStickerPackRequest) String() string {
 func (*ReadStickerPackRequest) ProtoMessage() {}
 
 func (x *ReadStickerPackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1013,7 +1013,7 @@ func (x *ReadStickerPackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadStickerPackRequest.ProtoReflect.Descriptor instead.
 func (*ReadStickerPackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReadStickerPackRequest) GetOwner() uint64 {
@@ -1046,7 +1046,7 @@ type ReadStickerPackResponse struct {
 
 func (x *ReadStickerPackResponse) Reset() {
 	*x = ReadStickerPackResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1058,7 @@ func (x *ReadStickerPackResponse) String() string {
 func (*ReadStickerPackResponse) ProtoMessage() {}
 
 func (x *ReadStickerPackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1071,7 @@ func (x *ReadStickerPackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadStickerPackResponse.ProtoReflect.Descriptor instead.
 func (*ReadStickerPackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReadStickerPackResponse) GetPack() *StickerPack {
@@ -1091,7 +1091,7 @@ type FindStickerRequest struct {
 
 func (x *FindStickerRequest) Reset() {
 	*x = FindStickerRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1103,7 @@ func (x *FindStickerRequest) String() string {
 func (*FindStickerRequest) ProtoMessage() {}
 
 func (x *FindStickerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1116,7 @@ func (x *FindStickerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindStickerRequest.ProtoReflect.Descriptor instead.
 func (*FindStickerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FindStickerRequest) GetOwner() uint64 {
@@ -1142,7 +1142,7 @@ type FindStickerResponse struct {
 
 func (x *FindStickerResponse) Reset() {
 	*x = FindStickerResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1154,7 @@ func (x *FindStickerResponse) String() string {
 func (*FindStickerResponse) ProtoMessage() {}
 
 func (x *FindStickerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1167,7 @@ func (x *FindStickerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindStickerResponse.ProtoReflect.Descriptor instead.
 func (*FindStickerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FindStickerResponse) GetSticker() *Sticker {
@@ -1186,7 +1186,7 @@ type PurgeStickerPackRequest struct {
 
 func (x *PurgeStickerPackRequest) Reset() {
 	*x = PurgeStickerPackRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1198,7 +1198,7 @@ func (x *PurgeStickerPackRequest) String() string {
 func (*PurgeStickerPackRequest) ProtoMessage() {}
 
 func (x *PurgeStickerPackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1211,7 +1211,7 @@ func (x *PurgeStickerPackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStickerPackRequest.ProtoReflect.Descriptor instead.
 func (*PurgeStickerPackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PurgeStickerPackRequest) GetPackId() string {
@@ -1229,7 +1229,7 @@ type PurgeStickerPackResponse struct {
 
 func (x *PurgeStickerPackResponse) Reset() {
 	*x = PurgeStickerPackResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1241,7 +1241,7 @@ func (x *PurgeStickerPackResponse) String() string {
 func (*PurgeStickerPackResponse) ProtoMessage() {}
 
 func (x *PurgeStickerPackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1254,7 +1254,7 @@ func (x *PurgeStickerPackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStickerPackResponse.ProtoReflect.Descriptor instead.
 func (*PurgeStickerPackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{25}
 }
 
 type AddRecentStickerRequest struct {
@@ -1266,7 +1266,7 @@ type AddRecentStickerRequest struct {
 
 func (x *AddRecentStickerRequest) Reset() {
 	*x = AddRecentStickerRequest{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1278,7 @@ func (x *AddRecentStickerRequest) String() string {
 func (*AddRecentStickerRequest) ProtoMessage() {}
 
 func (x *AddRecentStickerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1291,7 @@ func (x *AddRecentStickerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddRecentStickerRequest.ProtoReflect.Descriptor instead.
 func (*AddRecentStickerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AddRecentStickerRequest) GetRef() string {
@@ -1309,7 +1309,7 @@ type AddRecentStickerResponse struct {
 
 func (x *AddRecentStickerResponse) Reset() {
 	*x = AddRecentStickerResponse{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1321,7 +1321,7 @@ func (x *AddRecentStickerResponse) String() string {
 func (*AddRecentStickerResponse) ProtoMessage() {}
 
 func (x *AddRecentStickerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1334,7 +1334,7 @@ func (x *AddRecentStickerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddRecentStickerResponse.ProtoReflect.Descriptor instead.
 func (*AddRecentStickerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{27}
 }
 
 // StickersChanged is sent to a user's devices when their own packs, their list of installed packs or their
@@ -1347,7 +1347,7 @@ type StickersChanged struct {
 
 func (x *StickersChanged) Reset() {
 	*x = StickersChanged{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1359,7 +1359,7 @@ func (x *StickersChanged) String() string {
 func (*StickersChanged) ProtoMessage() {}
 
 func (x *StickersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1372,7 +1372,7 @@ func (x *StickersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StickersChanged.ProtoReflect.Descriptor instead.
 func (*StickersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{28}
 }
 
 // An OwnStickerPack is a pack that the user has created, keyed by a time-ordered number.
@@ -1386,7 +1386,7 @@ type OwnStickerPack struct {
 
 func (x *OwnStickerPack) Reset() {
 	*x = OwnStickerPack{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1398,7 @@ func (x *OwnStickerPack) String() string {
 func (*OwnStickerPack) ProtoMessage() {}
 
 func (x *OwnStickerPack) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1411,7 @@ func (x *OwnStickerPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnStickerPack.ProtoReflect.Descriptor instead.
 func (*OwnStickerPack) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *OwnStickerPack) GetTitle() string {
@@ -1438,7 +1438,7 @@ type StickerFile struct {
 
 func (x *StickerFile) Reset() {
 	*x = StickerFile{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1450,7 +1450,7 @@ func (x *StickerFile) String() string {
 func (*StickerFile) ProtoMessage() {}
 
 func (x *StickerFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1463,7 +1463,7 @@ func (x *StickerFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StickerFile.ProtoReflect.Descriptor instead.
 func (*StickerFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StickerFile) GetPack() uint64 {
@@ -1486,7 +1486,7 @@ type StickerLibrary struct {
 
 func (x *StickerLibrary) Reset() {
 	*x = StickerLibrary{}
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1498,7 +1498,7 @@ func (x *StickerLibrary) String() string {
 func (*StickerLibrary) ProtoMessage() {}
 
 func (x *StickerLibrary) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_stickers_stickers_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_stickers_stickers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1511,7 +1511,7 @@ func (x *StickerLibrary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StickerLibrary.ProtoReflect.Descriptor instead.
 func (*StickerLibrary) Descriptor() ([]byte, []int) {
-	return file_actors_feature_stickers_stickers_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StickerLibrary) GetInstalledPacks() []string {
@@ -1535,11 +1535,11 @@ func (x *StickerLibrary) GetLastId() uint64 {
 	return 0
 }
 
-var File_actors_feature_stickers_stickers_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_stickers_stickers_proto protoreflect.FileDescriptor
 
-const file_actors_feature_stickers_stickers_proto_rawDesc = "" +
+const file_actors_feature_messaging_stickers_stickers_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/stickers/stickers.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa3\x01\n" +
+	"0actors/feature/messaging/stickers/stickers.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa3\x01\n" +
 	"\vStickerPack\x12\x17\n" +
 	"\apack_id\x18\x01 \x01(\tR\x06packId\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12,\n" +
@@ -1652,19 +1652,19 @@ const file_actors_feature_stickers_stickers_proto_rawDesc = "" +
 	".to sync your sticker packs and recent stickers\x1adчтобы синхронизировать ваши наборы и недавние стикеры\"3用于同步你的贴纸包和最近使用的贴纸Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_stickers_stickers_proto_rawDescOnce sync.Once
-	file_actors_feature_stickers_stickers_proto_rawDescData []byte
+	file_actors_feature_messaging_stickers_stickers_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_stickers_stickers_proto_rawDescData []byte
 )
 
-func file_actors_feature_stickers_stickers_proto_rawDescGZIP() []byte {
-	file_actors_feature_stickers_stickers_proto_rawDescOnce.Do(func() {
-		file_actors_feature_stickers_stickers_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_stickers_stickers_proto_rawDesc), len(file_actors_feature_stickers_stickers_proto_rawDesc)))
+func file_actors_feature_messaging_stickers_stickers_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_stickers_stickers_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_stickers_stickers_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_stickers_stickers_proto_rawDesc), len(file_actors_feature_messaging_stickers_stickers_proto_rawDesc)))
 	})
-	return file_actors_feature_stickers_stickers_proto_rawDescData
+	return file_actors_feature_messaging_stickers_stickers_proto_rawDescData
 }
 
-var file_actors_feature_stickers_stickers_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
-var file_actors_feature_stickers_stickers_proto_goTypes = []any{
+var file_actors_feature_messaging_stickers_stickers_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_actors_feature_messaging_stickers_stickers_proto_goTypes = []any{
 	(*StickerPack)(nil),                  // 0: kith.v1.StickerPack
 	(*StickerSource)(nil),                // 1: kith.v1.StickerSource
 	(*ListStickersRequest)(nil),          // 2: kith.v1.ListStickersRequest
@@ -1699,7 +1699,7 @@ var file_actors_feature_stickers_stickers_proto_goTypes = []any{
 	(*StickerLibrary)(nil),               // 31: kith.v1.StickerLibrary
 	(*Sticker)(nil),                      // 32: kith.v1.Sticker
 }
-var file_actors_feature_stickers_stickers_proto_depIdxs = []int32{
+var file_actors_feature_messaging_stickers_stickers_proto_depIdxs = []int32{
 	32, // 0: kith.v1.StickerPack.stickers:type_name -> kith.v1.Sticker
 	0,  // 1: kith.v1.ListStickersResponse.packs:type_name -> kith.v1.StickerPack
 	32, // 2: kith.v1.ListStickersResponse.recent:type_name -> kith.v1.Sticker
@@ -1742,28 +1742,28 @@ var file_actors_feature_stickers_stickers_proto_depIdxs = []int32{
 	0,  // [0:9] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_stickers_stickers_proto_init() }
-func file_actors_feature_stickers_stickers_proto_init() {
-	if File_actors_feature_stickers_stickers_proto != nil {
+func init() { file_actors_feature_messaging_stickers_stickers_proto_init() }
+func file_actors_feature_messaging_stickers_stickers_proto_init() {
+	if File_actors_feature_messaging_stickers_stickers_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_stickers_stickers_proto_rawDesc), len(file_actors_feature_stickers_stickers_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_stickers_stickers_proto_rawDesc), len(file_actors_feature_messaging_stickers_stickers_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_stickers_stickers_proto_goTypes,
-		DependencyIndexes: file_actors_feature_stickers_stickers_proto_depIdxs,
-		MessageInfos:      file_actors_feature_stickers_stickers_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_stickers_stickers_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_stickers_stickers_proto_depIdxs,
+		MessageInfos:      file_actors_feature_messaging_stickers_stickers_proto_msgTypes,
 	}.Build()
-	File_actors_feature_stickers_stickers_proto = out.File
-	file_actors_feature_stickers_stickers_proto_goTypes = nil
-	file_actors_feature_stickers_stickers_proto_depIdxs = nil
+	File_actors_feature_messaging_stickers_stickers_proto = out.File
+	file_actors_feature_messaging_stickers_stickers_proto_goTypes = nil
+	file_actors_feature_messaging_stickers_stickers_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/tenants/tenants.proto
+// source: actors/feature/platform/tenants/tenants.proto
 
 package pb
 
@@ -60,11 +60,11 @@ func (x StoredTenant_State) String() string {
 }
 
 func (StoredTenant_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_tenants_tenants_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_platform_tenants_tenants_proto_enumTypes[0].Descriptor()
 }
 
 func (StoredTenant_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_tenants_tenants_proto_enumTypes[0]
+	return &file_actors_feature_platform_tenants_tenants_proto_enumTypes[0]
 }
 
 func (x StoredTenant_State) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x StoredTenant_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StoredTenant_State.Descriptor instead.
 func (StoredTenant_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{16, 0}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type CreateTenantRequest struct {
@@ -85,7 +85,7 @@ type CreateTenantRequest struct {
 
 func (x *CreateTenantRequest) Reset() {
 	*x = CreateTenantRequest{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -97,7 +97,7 @@ func (x *CreateTenantRequest) String() string {
 func (*CreateTenantRequest) ProtoMessage() {}
 
 func (x *CreateTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -110,7 +110,7 @@ func (x *CreateTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTenantRequest.ProtoReflect.Descriptor instead.
 func (*CreateTenantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CreateTenantRequest) GetTenant() *StoredTenant {
@@ -128,7 +128,7 @@ type CreateTenantResponse struct {
 
 func (x *CreateTenantResponse) Reset() {
 	*x = CreateTenantResponse{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -140,7 +140,7 @@ func (x *CreateTenantResponse) String() string {
 func (*CreateTenantResponse) ProtoMessage() {}
 
 func (x *CreateTenantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -153,7 +153,7 @@ func (x *CreateTenantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTenantResponse.ProtoReflect.Descriptor instead.
 func (*CreateTenantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{1}
 }
 
 type SetTenantRequest struct {
@@ -168,7 +168,7 @@ type SetTenantRequest struct {
 
 func (x *SetTenantRequest) Reset() {
 	*x = SetTenantRequest{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -180,7 +180,7 @@ func (x *SetTenantRequest) String() string {
 func (*SetTenantRequest) ProtoMessage() {}
 
 func (x *SetTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -193,7 +193,7 @@ func (x *SetTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantRequest.ProtoReflect.Descriptor instead.
 func (*SetTenantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SetTenantRequest) GetNumber() uint32 {
@@ -232,7 +232,7 @@ type SetTenantResponse struct {
 
 func (x *SetTenantResponse) Reset() {
 	*x = SetTenantResponse{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -244,7 +244,7 @@ func (x *SetTenantResponse) String() string {
 func (*SetTenantResponse) ProtoMessage() {}
 
 func (x *SetTenantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -257,7 +257,7 @@ func (x *SetTenantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantResponse.ProtoReflect.Descriptor instead.
 func (*SetTenantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{3}
 }
 
 type SuspendTenantRequest struct {
@@ -269,7 +269,7 @@ type SuspendTenantRequest struct {
 
 func (x *SuspendTenantRequest) Reset() {
 	*x = SuspendTenantRequest{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -281,7 +281,7 @@ func (x *SuspendTenantRequest) String() string {
 func (*SuspendTenantRequest) ProtoMessage() {}
 
 func (x *SuspendTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -294,7 +294,7 @@ func (x *SuspendTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenantRequest.ProtoReflect.Descriptor instead.
 func (*SuspendTenantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SuspendTenantRequest) GetNumber() uint32 {
@@ -312,7 +312,7 @@ type SuspendTenantResponse struct {
 
 func (x *SuspendTenantResponse) Reset() {
 	*x = SuspendTenantResponse{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -324,7 +324,7 @@ func (x *SuspendTenantResponse) String() string {
 func (*SuspendTenantResponse) ProtoMessage() {}
 
 func (x *SuspendTenantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -337,7 +337,7 @@ func (x *SuspendTenantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenantResponse.ProtoReflect.Descriptor instead.
 func (*SuspendTenantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{5}
 }
 
 type ResumeTenantRequest struct {
@@ -349,7 +349,7 @@ type ResumeTenantRequest struct {
 
 func (x *ResumeTenantRequest) Reset() {
 	*x = ResumeTenantRequest{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -361,7 +361,7 @@ func (x *ResumeTenantRequest) String() string {
 func (*ResumeTenantRequest) ProtoMessage() {}
 
 func (x *ResumeTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -374,7 +374,7 @@ func (x *ResumeTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeTenantRequest.ProtoReflect.Descriptor instead.
 func (*ResumeTenantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ResumeTenantRequest) GetNumber() uint32 {
@@ -392,7 +392,7 @@ type ResumeTenantResponse struct {
 
 func (x *ResumeTenantResponse) Reset() {
 	*x = ResumeTenantResponse{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -404,7 +404,7 @@ func (x *ResumeTenantResponse) String() string {
 func (*ResumeTenantResponse) ProtoMessage() {}
 
 func (x *ResumeTenantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -417,7 +417,7 @@ func (x *ResumeTenantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeTenantResponse.ProtoReflect.Descriptor instead.
 func (*ResumeTenantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{7}
 }
 
 type ExpireTenantRequest struct {
@@ -429,7 +429,7 @@ type ExpireTenantRequest struct {
 
 func (x *ExpireTenantRequest) Reset() {
 	*x = ExpireTenantRequest{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +441,7 @@ func (x *ExpireTenantRequest) String() string {
 func (*ExpireTenantRequest) ProtoMessage() {}
 
 func (x *ExpireTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +454,7 @@ func (x *ExpireTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireTenantRequest.ProtoReflect.Descriptor instead.
 func (*ExpireTenantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ExpireTenantRequest) GetNumber() uint32 {
@@ -472,7 +472,7 @@ type ExpireTenantResponse struct {
 
 func (x *ExpireTenantResponse) Reset() {
 	*x = ExpireTenantResponse{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -484,7 +484,7 @@ func (x *ExpireTenantResponse) String() string {
 func (*ExpireTenantResponse) ProtoMessage() {}
 
 func (x *ExpireTenantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -497,7 +497,7 @@ func (x *ExpireTenantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireTenantResponse.ProtoReflect.Descriptor instead.
 func (*ExpireTenantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{9}
 }
 
 type DeleteTenantRequest struct {
@@ -509,7 +509,7 @@ type DeleteTenantRequest struct {
 
 func (x *DeleteTenantRequest) Reset() {
 	*x = DeleteTenantRequest{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -521,7 +521,7 @@ func (x *DeleteTenantRequest) String() string {
 func (*DeleteTenantRequest) ProtoMessage() {}
 
 func (x *DeleteTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -534,7 +534,7 @@ func (x *DeleteTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTenantRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTenantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeleteTenantRequest) GetNumber() uint32 {
@@ -552,7 +552,7 @@ type DeleteTenantResponse struct {
 
 func (x *DeleteTenantResponse) Reset() {
 	*x = DeleteTenantResponse{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -564,7 +564,7 @@ func (x *DeleteTenantResponse) String() string {
 func (*DeleteTenantResponse) ProtoMessage() {}
 
 func (x *DeleteTenantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -577,7 +577,7 @@ func (x *DeleteTenantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTenantResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTenantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{11}
 }
 
 type FinishTenantDeletionRequest struct {
@@ -589,7 +589,7 @@ type FinishTenantDeletionRequest struct {
 
 func (x *FinishTenantDeletionRequest) Reset() {
 	*x = FinishTenantDeletionRequest{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -601,7 +601,7 @@ func (x *FinishTenantDeletionRequest) String() string {
 func (*FinishTenantDeletionRequest) ProtoMessage() {}
 
 func (x *FinishTenantDeletionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[12]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -614,7 +614,7 @@ func (x *FinishTenantDeletionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTenantDeletionRequest.ProtoReflect.Descriptor instead.
 func (*FinishTenantDeletionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FinishTenantDeletionRequest) GetNumber() uint32 {
@@ -632,7 +632,7 @@ type FinishTenantDeletionResponse struct {
 
 func (x *FinishTenantDeletionResponse) Reset() {
 	*x = FinishTenantDeletionResponse{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +644,7 @@ func (x *FinishTenantDeletionResponse) String() string {
 func (*FinishTenantDeletionResponse) ProtoMessage() {}
 
 func (x *FinishTenantDeletionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[13]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +657,7 @@ func (x *FinishTenantDeletionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTenantDeletionResponse.ProtoReflect.Descriptor instead.
 func (*FinishTenantDeletionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{13}
 }
 
 type ListTenantsRequest struct {
@@ -671,7 +671,7 @@ type ListTenantsRequest struct {
 
 func (x *ListTenantsRequest) Reset() {
 	*x = ListTenantsRequest{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -683,7 +683,7 @@ func (x *ListTenantsRequest) String() string {
 func (*ListTenantsRequest) ProtoMessage() {}
 
 func (x *ListTenantsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[14]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -696,7 +696,7 @@ func (x *ListTenantsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTenantsRequest.ProtoReflect.Descriptor instead.
 func (*ListTenantsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListTenantsRequest) GetPrefix() string {
@@ -731,7 +731,7 @@ type ListTenantsResponse struct {
 
 func (x *ListTenantsResponse) Reset() {
 	*x = ListTenantsResponse{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +743,7 @@ func (x *ListTenantsResponse) String() string {
 func (*ListTenantsResponse) ProtoMessage() {}
 
 func (x *ListTenantsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[15]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +756,7 @@ func (x *ListTenantsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTenantsResponse.ProtoReflect.Descriptor instead.
 func (*ListTenantsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListTenantsResponse) GetTenants() []*StoredTenant {
@@ -803,7 +803,7 @@ type StoredTenant struct {
 
 func (x *StoredTenant) Reset() {
 	*x = StoredTenant{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -815,7 +815,7 @@ func (x *StoredTenant) String() string {
 func (*StoredTenant) ProtoMessage() {}
 
 func (x *StoredTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[16]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -828,7 +828,7 @@ func (x *StoredTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredTenant.ProtoReflect.Descriptor instead.
 func (*StoredTenant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *StoredTenant) GetNumber() uint32 {
@@ -941,7 +941,7 @@ type TenantSetting struct {
 
 func (x *TenantSetting) Reset() {
 	*x = TenantSetting{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +953,7 @@ func (x *TenantSetting) String() string {
 func (*TenantSetting) ProtoMessage() {}
 
 func (x *TenantSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[17]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +966,7 @@ func (x *TenantSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantSetting.ProtoReflect.Descriptor instead.
 func (*TenantSetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TenantSetting) GetKey() string {
@@ -1000,7 +1000,7 @@ type TenantByName struct {
 
 func (x *TenantByName) Reset() {
 	*x = TenantByName{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[18]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1012,7 @@ func (x *TenantByName) String() string {
 func (*TenantByName) ProtoMessage() {}
 
 func (x *TenantByName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[18]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1025,7 @@ func (x *TenantByName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantByName.ProtoReflect.Descriptor instead.
 func (*TenantByName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TenantByName) GetNumber() uint32 {
@@ -1045,7 +1045,7 @@ type TenantByApp struct {
 
 func (x *TenantByApp) Reset() {
 	*x = TenantByApp{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[19]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1057,7 +1057,7 @@ func (x *TenantByApp) String() string {
 func (*TenantByApp) ProtoMessage() {}
 
 func (x *TenantByApp) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[19]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1070,7 +1070,7 @@ func (x *TenantByApp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantByApp.ProtoReflect.Descriptor instead.
 func (*TenantByApp) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TenantByApp) GetNumber() uint32 {
@@ -1090,7 +1090,7 @@ type TenantByVersion struct {
 
 func (x *TenantByVersion) Reset() {
 	*x = TenantByVersion{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[20]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1102,7 @@ func (x *TenantByVersion) String() string {
 func (*TenantByVersion) ProtoMessage() {}
 
 func (x *TenantByVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[20]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1115,7 @@ func (x *TenantByVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantByVersion.ProtoReflect.Descriptor instead.
 func (*TenantByVersion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TenantByVersion) GetNumber() uint32 {
@@ -1136,7 +1136,7 @@ type TenantCounts struct {
 
 func (x *TenantCounts) Reset() {
 	*x = TenantCounts{}
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[21]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1148,7 +1148,7 @@ func (x *TenantCounts) String() string {
 func (*TenantCounts) ProtoMessage() {}
 
 func (x *TenantCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tenants_tenants_proto_msgTypes[21]
+	mi := &file_actors_feature_platform_tenants_tenants_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1161,7 +1161,7 @@ func (x *TenantCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantCounts.ProtoReflect.Descriptor instead.
 func (*TenantCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tenants_tenants_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TenantCounts) GetVersion() uint64 {
@@ -1178,11 +1178,11 @@ func (x *TenantCounts) GetTenants() uint32 {
 	return 0
 }
 
-var File_actors_feature_tenants_tenants_proto protoreflect.FileDescriptor
+var File_actors_feature_platform_tenants_tenants_proto protoreflect.FileDescriptor
 
-const file_actors_feature_tenants_tenants_proto_rawDesc = "" +
+const file_actors_feature_platform_tenants_tenants_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/tenants/tenants.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"D\n" +
+	"-actors/feature/platform/tenants/tenants.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"D\n" +
 	"\x13CreateTenantRequest\x12-\n" +
 	"\x06tenant\x18\x01 \x01(\v2\x15.kith.v1.StoredTenantR\x06tenant\"\x16\n" +
 	"\x14CreateTenantResponse\"\x92\x01\n" +
@@ -1265,20 +1265,20 @@ const file_actors_feature_tenants_tenants_proto_rawDesc = "" +
 	"\x04List\x12\x1b.kith.v1.ListTenantsRequest\x1a\x1c.kith.v1.ListTenantsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_tenants_tenants_proto_rawDescOnce sync.Once
-	file_actors_feature_tenants_tenants_proto_rawDescData []byte
+	file_actors_feature_platform_tenants_tenants_proto_rawDescOnce sync.Once
+	file_actors_feature_platform_tenants_tenants_proto_rawDescData []byte
 )
 
-func file_actors_feature_tenants_tenants_proto_rawDescGZIP() []byte {
-	file_actors_feature_tenants_tenants_proto_rawDescOnce.Do(func() {
-		file_actors_feature_tenants_tenants_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_tenants_tenants_proto_rawDesc), len(file_actors_feature_tenants_tenants_proto_rawDesc)))
+func file_actors_feature_platform_tenants_tenants_proto_rawDescGZIP() []byte {
+	file_actors_feature_platform_tenants_tenants_proto_rawDescOnce.Do(func() {
+		file_actors_feature_platform_tenants_tenants_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_platform_tenants_tenants_proto_rawDesc), len(file_actors_feature_platform_tenants_tenants_proto_rawDesc)))
 	})
-	return file_actors_feature_tenants_tenants_proto_rawDescData
+	return file_actors_feature_platform_tenants_tenants_proto_rawDescData
 }
 
-var file_actors_feature_tenants_tenants_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_tenants_tenants_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
-var file_actors_feature_tenants_tenants_proto_goTypes = []any{
+var file_actors_feature_platform_tenants_tenants_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_platform_tenants_tenants_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_actors_feature_platform_tenants_tenants_proto_goTypes = []any{
 	(StoredTenant_State)(0),              // 0: kith.v1.StoredTenant.State
 	(*CreateTenantRequest)(nil),          // 1: kith.v1.CreateTenantRequest
 	(*CreateTenantResponse)(nil),         // 2: kith.v1.CreateTenantResponse
@@ -1303,7 +1303,7 @@ var file_actors_feature_tenants_tenants_proto_goTypes = []any{
 	(*TenantByVersion)(nil),              // 21: kith.v1.TenantByVersion
 	(*TenantCounts)(nil),                 // 22: kith.v1.TenantCounts
 }
-var file_actors_feature_tenants_tenants_proto_depIdxs = []int32{
+var file_actors_feature_platform_tenants_tenants_proto_depIdxs = []int32{
 	17, // 0: kith.v1.CreateTenantRequest.tenant:type_name -> kith.v1.StoredTenant
 	18, // 1: kith.v1.SetTenantRequest.settings:type_name -> kith.v1.TenantSetting
 	17, // 2: kith.v1.ListTenantsResponse.tenants:type_name -> kith.v1.StoredTenant
@@ -1332,9 +1332,9 @@ var file_actors_feature_tenants_tenants_proto_depIdxs = []int32{
 	0,  // [0:5] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_tenants_tenants_proto_init() }
-func file_actors_feature_tenants_tenants_proto_init() {
-	if File_actors_feature_tenants_tenants_proto != nil {
+func init() { file_actors_feature_platform_tenants_tenants_proto_init() }
+func file_actors_feature_platform_tenants_tenants_proto_init() {
+	if File_actors_feature_platform_tenants_tenants_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1342,18 +1342,18 @@ func file_actors_feature_tenants_tenants_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_tenants_tenants_proto_rawDesc), len(file_actors_feature_tenants_tenants_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_platform_tenants_tenants_proto_rawDesc), len(file_actors_feature_platform_tenants_tenants_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_tenants_tenants_proto_goTypes,
-		DependencyIndexes: file_actors_feature_tenants_tenants_proto_depIdxs,
-		EnumInfos:         file_actors_feature_tenants_tenants_proto_enumTypes,
-		MessageInfos:      file_actors_feature_tenants_tenants_proto_msgTypes,
+		GoTypes:           file_actors_feature_platform_tenants_tenants_proto_goTypes,
+		DependencyIndexes: file_actors_feature_platform_tenants_tenants_proto_depIdxs,
+		EnumInfos:         file_actors_feature_platform_tenants_tenants_proto_enumTypes,
+		MessageInfos:      file_actors_feature_platform_tenants_tenants_proto_msgTypes,
 	}.Build()
-	File_actors_feature_tenants_tenants_proto = out.File
-	file_actors_feature_tenants_tenants_proto_goTypes = nil
-	file_actors_feature_tenants_tenants_proto_depIdxs = nil
+	File_actors_feature_platform_tenants_tenants_proto = out.File
+	file_actors_feature_platform_tenants_tenants_proto_goTypes = nil
+	file_actors_feature_platform_tenants_tenants_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/terms/terms.proto
+// source: actors/feature/identity/terms/terms.proto
 
 package pb
 
@@ -31,7 +31,7 @@ type GetTermsRequest struct {
 
 func (x *GetTermsRequest) Reset() {
 	*x = GetTermsRequest{}
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +43,7 @@ func (x *GetTermsRequest) String() string {
 func (*GetTermsRequest) ProtoMessage() {}
 
 func (x *GetTermsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[0]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +56,7 @@ func (x *GetTermsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTermsRequest.ProtoReflect.Descriptor instead.
 func (*GetTermsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_terms_terms_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_identity_terms_terms_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *GetTermsRequest) GetLanguage() string {
@@ -93,7 +93,7 @@ type GetTermsResponse struct {
 
 func (x *GetTermsResponse) Reset() {
 	*x = GetTermsResponse{}
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -105,7 +105,7 @@ func (x *GetTermsResponse) String() string {
 func (*GetTermsResponse) ProtoMessage() {}
 
 func (x *GetTermsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[1]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -118,7 +118,7 @@ func (x *GetTermsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTermsResponse.ProtoReflect.Descriptor instead.
 func (*GetTermsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_terms_terms_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_identity_terms_terms_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *GetTermsResponse) GetVersion() uint32 {
@@ -187,7 +187,7 @@ type TermsChange struct {
 
 func (x *TermsChange) Reset() {
 	*x = TermsChange{}
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -199,7 +199,7 @@ func (x *TermsChange) String() string {
 func (*TermsChange) ProtoMessage() {}
 
 func (x *TermsChange) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[2]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -212,7 +212,7 @@ func (x *TermsChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TermsChange.ProtoReflect.Descriptor instead.
 func (*TermsChange) Descriptor() ([]byte, []int) {
-	return file_actors_feature_terms_terms_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_identity_terms_terms_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *TermsChange) GetBefore() string {
@@ -239,7 +239,7 @@ type AcceptTermsRequest struct {
 
 func (x *AcceptTermsRequest) Reset() {
 	*x = AcceptTermsRequest{}
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -251,7 +251,7 @@ func (x *AcceptTermsRequest) String() string {
 func (*AcceptTermsRequest) ProtoMessage() {}
 
 func (x *AcceptTermsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[3]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -264,7 +264,7 @@ func (x *AcceptTermsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptTermsRequest.ProtoReflect.Descriptor instead.
 func (*AcceptTermsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_terms_terms_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_identity_terms_terms_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *AcceptTermsRequest) GetRequestId() string {
@@ -289,7 +289,7 @@ type AcceptTermsResponse struct {
 
 func (x *AcceptTermsResponse) Reset() {
 	*x = AcceptTermsResponse{}
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -301,7 +301,7 @@ func (x *AcceptTermsResponse) String() string {
 func (*AcceptTermsResponse) ProtoMessage() {}
 
 func (x *AcceptTermsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[4]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -314,7 +314,7 @@ func (x *AcceptTermsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptTermsResponse.ProtoReflect.Descriptor instead.
 func (*AcceptTermsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_terms_terms_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_identity_terms_terms_proto_rawDescGZIP(), []int{4}
 }
 
 // TermsAccepted is sent to a user's devices when the user accepts the terms, so that they can dismiss the
@@ -328,7 +328,7 @@ type TermsAccepted struct {
 
 func (x *TermsAccepted) Reset() {
 	*x = TermsAccepted{}
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -340,7 +340,7 @@ func (x *TermsAccepted) String() string {
 func (*TermsAccepted) ProtoMessage() {}
 
 func (x *TermsAccepted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_terms_terms_proto_msgTypes[5]
+	mi := &file_actors_feature_identity_terms_terms_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -353,7 +353,7 @@ func (x *TermsAccepted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TermsAccepted.ProtoReflect.Descriptor instead.
 func (*TermsAccepted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_terms_terms_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_identity_terms_terms_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TermsAccepted) GetVersion() uint32 {
@@ -363,11 +363,11 @@ func (x *TermsAccepted) GetVersion() uint32 {
 	return 0
 }
 
-var File_actors_feature_terms_terms_proto protoreflect.FileDescriptor
+var File_actors_feature_identity_terms_terms_proto protoreflect.FileDescriptor
 
-const file_actors_feature_terms_terms_proto_rawDesc = "" +
+const file_actors_feature_identity_terms_terms_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/terms/terms.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"G\n" +
+	")actors/feature/identity/terms/terms.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"G\n" +
 	"\x0fGetTermsRequest\x12\x1a\n" +
 	"\blanguage\x18\x01 \x01(\tR\blanguage\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\"\xec\x01\n" +
@@ -396,19 +396,19 @@ const file_actors_feature_terms_terms_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_terms_terms_proto_rawDescOnce sync.Once
-	file_actors_feature_terms_terms_proto_rawDescData []byte
+	file_actors_feature_identity_terms_terms_proto_rawDescOnce sync.Once
+	file_actors_feature_identity_terms_terms_proto_rawDescData []byte
 )
 
-func file_actors_feature_terms_terms_proto_rawDescGZIP() []byte {
-	file_actors_feature_terms_terms_proto_rawDescOnce.Do(func() {
-		file_actors_feature_terms_terms_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_terms_terms_proto_rawDesc), len(file_actors_feature_terms_terms_proto_rawDesc)))
+func file_actors_feature_identity_terms_terms_proto_rawDescGZIP() []byte {
+	file_actors_feature_identity_terms_terms_proto_rawDescOnce.Do(func() {
+		file_actors_feature_identity_terms_terms_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_identity_terms_terms_proto_rawDesc), len(file_actors_feature_identity_terms_terms_proto_rawDesc)))
 	})
-	return file_actors_feature_terms_terms_proto_rawDescData
+	return file_actors_feature_identity_terms_terms_proto_rawDescData
 }
 
-var file_actors_feature_terms_terms_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
-var file_actors_feature_terms_terms_proto_goTypes = []any{
+var file_actors_feature_identity_terms_terms_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_actors_feature_identity_terms_terms_proto_goTypes = []any{
 	(*GetTermsRequest)(nil),     // 0: kith.v1.GetTermsRequest
 	(*GetTermsResponse)(nil),    // 1: kith.v1.GetTermsResponse
 	(*TermsChange)(nil),         // 2: kith.v1.TermsChange
@@ -416,7 +416,7 @@ var file_actors_feature_terms_terms_proto_goTypes = []any{
 	(*AcceptTermsResponse)(nil), // 4: kith.v1.AcceptTermsResponse
 	(*TermsAccepted)(nil),       // 5: kith.v1.TermsAccepted
 }
-var file_actors_feature_terms_terms_proto_depIdxs = []int32{
+var file_actors_feature_identity_terms_terms_proto_depIdxs = []int32{
 	2, // 0: kith.v1.GetTermsResponse.changes:type_name -> kith.v1.TermsChange
 	0, // 1: kith.v1.Terms.Get:input_type -> kith.v1.GetTermsRequest
 	3, // 2: kith.v1.Terms.Accept:input_type -> kith.v1.AcceptTermsRequest
@@ -429,9 +429,9 @@ var file_actors_feature_terms_terms_proto_depIdxs = []int32{
 	0, // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_terms_terms_proto_init() }
-func file_actors_feature_terms_terms_proto_init() {
-	if File_actors_feature_terms_terms_proto != nil {
+func init() { file_actors_feature_identity_terms_terms_proto_init() }
+func file_actors_feature_identity_terms_terms_proto_init() {
+	if File_actors_feature_identity_terms_terms_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -439,17 +439,17 @@ func file_actors_feature_terms_terms_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_terms_terms_proto_rawDesc), len(file_actors_feature_terms_terms_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_identity_terms_terms_proto_rawDesc), len(file_actors_feature_identity_terms_terms_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_terms_terms_proto_goTypes,
-		DependencyIndexes: file_actors_feature_terms_terms_proto_depIdxs,
-		MessageInfos:      file_actors_feature_terms_terms_proto_msgTypes,
+		GoTypes:           file_actors_feature_identity_terms_terms_proto_goTypes,
+		DependencyIndexes: file_actors_feature_identity_terms_terms_proto_depIdxs,
+		MessageInfos:      file_actors_feature_identity_terms_terms_proto_msgTypes,
 	}.Build()
-	File_actors_feature_terms_terms_proto = out.File
-	file_actors_feature_terms_terms_proto_goTypes = nil
-	file_actors_feature_terms_terms_proto_depIdxs = nil
+	File_actors_feature_identity_terms_terms_proto = out.File
+	file_actors_feature_identity_terms_terms_proto_goTypes = nil
+	file_actors_feature_identity_terms_terms_proto_depIdxs = nil
 }

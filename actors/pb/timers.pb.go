@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/timers/timers.proto
+// source: actors/feature/messaging/timers/timers.proto
 
 package pb
 
@@ -32,7 +32,7 @@ type SetAutoDeleteRequest struct {
 
 func (x *SetAutoDeleteRequest) Reset() {
 	*x = SetAutoDeleteRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -44,7 +44,7 @@ func (x *SetAutoDeleteRequest) String() string {
 func (*SetAutoDeleteRequest) ProtoMessage() {}
 
 func (x *SetAutoDeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -57,7 +57,7 @@ func (x *SetAutoDeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAutoDeleteRequest.ProtoReflect.Descriptor instead.
 func (*SetAutoDeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *SetAutoDeleteRequest) GetConversationId() uint64 {
@@ -92,7 +92,7 @@ type SetAutoDeleteResponse struct {
 
 func (x *SetAutoDeleteResponse) Reset() {
 	*x = SetAutoDeleteResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -104,7 +104,7 @@ func (x *SetAutoDeleteResponse) String() string {
 func (*SetAutoDeleteResponse) ProtoMessage() {}
 
 func (x *SetAutoDeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -117,7 +117,7 @@ func (x *SetAutoDeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAutoDeleteResponse.ProtoReflect.Descriptor instead.
 func (*SetAutoDeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *SetAutoDeleteResponse) GetSeq() uint64 {
@@ -136,7 +136,7 @@ type AutoDeleteRequest struct {
 
 func (x *AutoDeleteRequest) Reset() {
 	*x = AutoDeleteRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -148,7 +148,7 @@ func (x *AutoDeleteRequest) String() string {
 func (*AutoDeleteRequest) ProtoMessage() {}
 
 func (x *AutoDeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -161,7 +161,7 @@ func (x *AutoDeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutoDeleteRequest.ProtoReflect.Descriptor instead.
 func (*AutoDeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *AutoDeleteRequest) GetConversationId() uint64 {
@@ -180,7 +180,7 @@ type AutoDeleteResponse struct {
 
 func (x *AutoDeleteResponse) Reset() {
 	*x = AutoDeleteResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -192,7 +192,7 @@ func (x *AutoDeleteResponse) String() string {
 func (*AutoDeleteResponse) ProtoMessage() {}
 
 func (x *AutoDeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -205,7 +205,7 @@ func (x *AutoDeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutoDeleteResponse.ProtoReflect.Descriptor instead.
 func (*AutoDeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *AutoDeleteResponse) GetSeconds() uint32 {
@@ -223,7 +223,7 @@ type ExpireRequest struct {
 
 func (x *ExpireRequest) Reset() {
 	*x = ExpireRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -235,7 +235,7 @@ func (x *ExpireRequest) String() string {
 func (*ExpireRequest) ProtoMessage() {}
 
 func (x *ExpireRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -248,7 +248,7 @@ func (x *ExpireRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireRequest.ProtoReflect.Descriptor instead.
 func (*ExpireRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{4}
 }
 
 type ExpireResponse struct {
@@ -259,7 +259,7 @@ type ExpireResponse struct {
 
 func (x *ExpireResponse) Reset() {
 	*x = ExpireResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -271,7 +271,7 @@ func (x *ExpireResponse) String() string {
 func (*ExpireResponse) ProtoMessage() {}
 
 func (x *ExpireResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[5]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -284,7 +284,7 @@ func (x *ExpireResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireResponse.ProtoReflect.Descriptor instead.
 func (*ExpireResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{5}
 }
 
 type ScheduleRequest struct {
@@ -301,7 +301,7 @@ type ScheduleRequest struct {
 
 func (x *ScheduleRequest) Reset() {
 	*x = ScheduleRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -313,7 +313,7 @@ func (x *ScheduleRequest) String() string {
 func (*ScheduleRequest) ProtoMessage() {}
 
 func (x *ScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[6]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -326,7 +326,7 @@ func (x *ScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleRequest.ProtoReflect.Descriptor instead.
 func (*ScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ScheduleRequest) GetConversationId() uint64 {
@@ -380,7 +380,7 @@ type ScheduleResponse struct {
 
 func (x *ScheduleResponse) Reset() {
 	*x = ScheduleResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -392,7 +392,7 @@ func (x *ScheduleResponse) String() string {
 func (*ScheduleResponse) ProtoMessage() {}
 
 func (x *ScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[7]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -405,7 +405,7 @@ func (x *ScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleResponse.ProtoReflect.Descriptor instead.
 func (*ScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ScheduleResponse) GetId() uint64 {
@@ -431,7 +431,7 @@ type ChangeScheduledRequest struct {
 
 func (x *ChangeScheduledRequest) Reset() {
 	*x = ChangeScheduledRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +443,7 @@ func (x *ChangeScheduledRequest) String() string {
 func (*ChangeScheduledRequest) ProtoMessage() {}
 
 func (x *ChangeScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[8]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +456,7 @@ func (x *ChangeScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeScheduledRequest.ProtoReflect.Descriptor instead.
 func (*ChangeScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ChangeScheduledRequest) GetConversationId() uint64 {
@@ -509,7 +509,7 @@ type ChangeScheduledResponse struct {
 
 func (x *ChangeScheduledResponse) Reset() {
 	*x = ChangeScheduledResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -521,7 +521,7 @@ func (x *ChangeScheduledResponse) String() string {
 func (*ChangeScheduledResponse) ProtoMessage() {}
 
 func (x *ChangeScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[9]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -534,7 +534,7 @@ func (x *ChangeScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeScheduledResponse.ProtoReflect.Descriptor instead.
 func (*ChangeScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{9}
 }
 
 type CancelScheduledRequest struct {
@@ -549,7 +549,7 @@ type CancelScheduledRequest struct {
 
 func (x *CancelScheduledRequest) Reset() {
 	*x = CancelScheduledRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -561,7 +561,7 @@ func (x *CancelScheduledRequest) String() string {
 func (*CancelScheduledRequest) ProtoMessage() {}
 
 func (x *CancelScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[10]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -574,7 +574,7 @@ func (x *CancelScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelScheduledRequest.ProtoReflect.Descriptor instead.
 func (*CancelScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CancelScheduledRequest) GetConversationId() uint64 {
@@ -606,7 +606,7 @@ type CancelScheduledResponse struct {
 
 func (x *CancelScheduledResponse) Reset() {
 	*x = CancelScheduledResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -618,7 +618,7 @@ func (x *CancelScheduledResponse) String() string {
 func (*CancelScheduledResponse) ProtoMessage() {}
 
 func (x *CancelScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[11]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -631,7 +631,7 @@ func (x *CancelScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelScheduledResponse.ProtoReflect.Descriptor instead.
 func (*CancelScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{11}
 }
 
 type ScheduledRequest struct {
@@ -644,7 +644,7 @@ type ScheduledRequest struct {
 
 func (x *ScheduledRequest) Reset() {
 	*x = ScheduledRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -656,7 +656,7 @@ func (x *ScheduledRequest) String() string {
 func (*ScheduledRequest) ProtoMessage() {}
 
 func (x *ScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[12]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -669,7 +669,7 @@ func (x *ScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledRequest.ProtoReflect.Descriptor instead.
 func (*ScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ScheduledRequest) GetConversationId() uint64 {
@@ -697,7 +697,7 @@ type ScheduledResponse struct {
 
 func (x *ScheduledResponse) Reset() {
 	*x = ScheduledResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -709,7 +709,7 @@ func (x *ScheduledResponse) String() string {
 func (*ScheduledResponse) ProtoMessage() {}
 
 func (x *ScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[13]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -722,7 +722,7 @@ func (x *ScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledResponse.ProtoReflect.Descriptor instead.
 func (*ScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ScheduledResponse) GetMessages() []*ScheduledItem {
@@ -757,7 +757,7 @@ type ScheduledItem struct {
 
 func (x *ScheduledItem) Reset() {
 	*x = ScheduledItem{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +769,7 @@ func (x *ScheduledItem) String() string {
 func (*ScheduledItem) ProtoMessage() {}
 
 func (x *ScheduledItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[14]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +782,7 @@ func (x *ScheduledItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledItem.ProtoReflect.Descriptor instead.
 func (*ScheduledItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ScheduledItem) GetId() uint64 {
@@ -844,7 +844,7 @@ type SendScheduledRequest struct {
 
 func (x *SendScheduledRequest) Reset() {
 	*x = SendScheduledRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +856,7 @@ func (x *SendScheduledRequest) String() string {
 func (*SendScheduledRequest) ProtoMessage() {}
 
 func (x *SendScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[15]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +869,7 @@ func (x *SendScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendScheduledRequest.ProtoReflect.Descriptor instead.
 func (*SendScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SendScheduledRequest) GetMember() uint32 {
@@ -894,7 +894,7 @@ type SendScheduledResponse struct {
 
 func (x *SendScheduledResponse) Reset() {
 	*x = SendScheduledResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +906,7 @@ func (x *SendScheduledResponse) String() string {
 func (*SendScheduledResponse) ProtoMessage() {}
 
 func (x *SendScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[16]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +919,7 @@ func (x *SendScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendScheduledResponse.ProtoReflect.Descriptor instead.
 func (*SendScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{16}
 }
 
 type FinishScheduledRequest struct {
@@ -932,7 +932,7 @@ type FinishScheduledRequest struct {
 
 func (x *FinishScheduledRequest) Reset() {
 	*x = FinishScheduledRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +944,7 @@ func (x *FinishScheduledRequest) String() string {
 func (*FinishScheduledRequest) ProtoMessage() {}
 
 func (x *FinishScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +957,7 @@ func (x *FinishScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishScheduledRequest.ProtoReflect.Descriptor instead.
 func (*FinishScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FinishScheduledRequest) GetMember() uint32 {
@@ -982,7 +982,7 @@ type FinishScheduledResponse struct {
 
 func (x *FinishScheduledResponse) Reset() {
 	*x = FinishScheduledResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +994,7 @@ func (x *FinishScheduledResponse) String() string {
 func (*FinishScheduledResponse) ProtoMessage() {}
 
 func (x *FinishScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1007,7 @@ func (x *FinishScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishScheduledResponse.ProtoReflect.Descriptor instead.
 func (*FinishScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{18}
 }
 
 type DropScheduledRequest struct {
@@ -1018,7 +1018,7 @@ type DropScheduledRequest struct {
 
 func (x *DropScheduledRequest) Reset() {
 	*x = DropScheduledRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1030,7 +1030,7 @@ func (x *DropScheduledRequest) String() string {
 func (*DropScheduledRequest) ProtoMessage() {}
 
 func (x *DropScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1043,7 +1043,7 @@ func (x *DropScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropScheduledRequest.ProtoReflect.Descriptor instead.
 func (*DropScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{19}
 }
 
 type DropScheduledResponse struct {
@@ -1054,7 +1054,7 @@ type DropScheduledResponse struct {
 
 func (x *DropScheduledResponse) Reset() {
 	*x = DropScheduledResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1066,7 +1066,7 @@ func (x *DropScheduledResponse) String() string {
 func (*DropScheduledResponse) ProtoMessage() {}
 
 func (x *DropScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1079,7 +1079,7 @@ func (x *DropScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropScheduledResponse.ProtoReflect.Descriptor instead.
 func (*DropScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{20}
 }
 
 type ScheduleQuotaUsedRequest struct {
@@ -1091,7 +1091,7 @@ type ScheduleQuotaUsedRequest struct {
 
 func (x *ScheduleQuotaUsedRequest) Reset() {
 	*x = ScheduleQuotaUsedRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1103,7 @@ func (x *ScheduleQuotaUsedRequest) String() string {
 func (*ScheduleQuotaUsedRequest) ProtoMessage() {}
 
 func (x *ScheduleQuotaUsedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1116,7 @@ func (x *ScheduleQuotaUsedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleQuotaUsedRequest.ProtoReflect.Descriptor instead.
 func (*ScheduleQuotaUsedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ScheduleQuotaUsedRequest) GetDay() uint32 {
@@ -1135,7 +1135,7 @@ type ScheduleQuotaUsedResponse struct {
 
 func (x *ScheduleQuotaUsedResponse) Reset() {
 	*x = ScheduleQuotaUsedResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1147,7 @@ func (x *ScheduleQuotaUsedResponse) String() string {
 func (*ScheduleQuotaUsedResponse) ProtoMessage() {}
 
 func (x *ScheduleQuotaUsedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1160,7 @@ func (x *ScheduleQuotaUsedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleQuotaUsedResponse.ProtoReflect.Descriptor instead.
 func (*ScheduleQuotaUsedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ScheduleQuotaUsedResponse) GetKib() uint64 {
@@ -1180,7 +1180,7 @@ type SpendScheduleQuotaRequest struct {
 
 func (x *SpendScheduleQuotaRequest) Reset() {
 	*x = SpendScheduleQuotaRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1192,7 @@ func (x *SpendScheduleQuotaRequest) String() string {
 func (*SpendScheduleQuotaRequest) ProtoMessage() {}
 
 func (x *SpendScheduleQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1205,7 @@ func (x *SpendScheduleQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendScheduleQuotaRequest.ProtoReflect.Descriptor instead.
 func (*SpendScheduleQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SpendScheduleQuotaRequest) GetDay() uint32 {
@@ -1230,7 +1230,7 @@ type SpendScheduleQuotaResponse struct {
 
 func (x *SpendScheduleQuotaResponse) Reset() {
 	*x = SpendScheduleQuotaResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1242,7 +1242,7 @@ func (x *SpendScheduleQuotaResponse) String() string {
 func (*SpendScheduleQuotaResponse) ProtoMessage() {}
 
 func (x *SpendScheduleQuotaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1255,7 +1255,7 @@ func (x *SpendScheduleQuotaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendScheduleQuotaResponse.ProtoReflect.Descriptor instead.
 func (*SpendScheduleQuotaResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{24}
 }
 
 // AutoDeleteChanged is sent to a conversation's members when its auto-delete timer changes.
@@ -1268,7 +1268,7 @@ type AutoDeleteChanged struct {
 
 func (x *AutoDeleteChanged) Reset() {
 	*x = AutoDeleteChanged{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1280,7 @@ func (x *AutoDeleteChanged) String() string {
 func (*AutoDeleteChanged) ProtoMessage() {}
 
 func (x *AutoDeleteChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1293,7 @@ func (x *AutoDeleteChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutoDeleteChanged.ProtoReflect.Descriptor instead.
 func (*AutoDeleteChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AutoDeleteChanged) GetSeconds() uint32 {
@@ -1313,7 +1313,7 @@ type ScheduledChanged struct {
 
 func (x *ScheduledChanged) Reset() {
 	*x = ScheduledChanged{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1325,7 +1325,7 @@ func (x *ScheduledChanged) String() string {
 func (*ScheduledChanged) ProtoMessage() {}
 
 func (x *ScheduledChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1338,7 +1338,7 @@ func (x *ScheduledChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledChanged.ProtoReflect.Descriptor instead.
 func (*ScheduledChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{26}
 }
 
 // A RetentionPeriod is the TTL of the messages from the seq in its key up to the seq of the next row.
@@ -1353,7 +1353,7 @@ type RetentionPeriod struct {
 
 func (x *RetentionPeriod) Reset() {
 	*x = RetentionPeriod{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1365,7 +1365,7 @@ func (x *RetentionPeriod) String() string {
 func (*RetentionPeriod) ProtoMessage() {}
 
 func (x *RetentionPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1378,7 +1378,7 @@ func (x *RetentionPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionPeriod.ProtoReflect.Descriptor instead.
 func (*RetentionPeriod) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RetentionPeriod) GetSeconds() uint32 {
@@ -1419,7 +1419,7 @@ type ScheduledMessage struct {
 
 func (x *ScheduledMessage) Reset() {
 	*x = ScheduledMessage{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1431,7 @@ func (x *ScheduledMessage) String() string {
 func (*ScheduledMessage) ProtoMessage() {}
 
 func (x *ScheduledMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[28]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1444,7 @@ func (x *ScheduledMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledMessage.ProtoReflect.Descriptor instead.
 func (*ScheduledMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ScheduledMessage) GetContent() *Content {
@@ -1514,7 +1514,7 @@ type ScheduledHead struct {
 
 func (x *ScheduledHead) Reset() {
 	*x = ScheduledHead{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1526,7 @@ func (x *ScheduledHead) String() string {
 func (*ScheduledHead) ProtoMessage() {}
 
 func (x *ScheduledHead) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[29]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1539,7 @@ func (x *ScheduledHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledHead.ProtoReflect.Descriptor instead.
 func (*ScheduledHead) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ScheduledHead) GetId() uint64 {
@@ -1565,7 +1565,7 @@ type ScheduledOrder struct {
 
 func (x *ScheduledOrder) Reset() {
 	*x = ScheduledOrder{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1577,7 @@ func (x *ScheduledOrder) String() string {
 func (*ScheduledOrder) ProtoMessage() {}
 
 func (x *ScheduledOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[30]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1590,7 @@ func (x *ScheduledOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledOrder.ProtoReflect.Descriptor instead.
 func (*ScheduledOrder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{30}
 }
 
 // A ScheduleQuota is the total size of the messages that the user has scheduled for one day, across all
@@ -1605,7 +1605,7 @@ type ScheduleQuota struct {
 
 func (x *ScheduleQuota) Reset() {
 	*x = ScheduleQuota{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1617,7 +1617,7 @@ func (x *ScheduleQuota) String() string {
 func (*ScheduleQuota) ProtoMessage() {}
 
 func (x *ScheduleQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[31]
+	mi := &file_actors_feature_messaging_timers_timers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1630,7 +1630,7 @@ func (x *ScheduleQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleQuota.ProtoReflect.Descriptor instead.
 func (*ScheduleQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messaging_timers_timers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ScheduleQuota) GetKib() uint64 {
@@ -1647,11 +1647,11 @@ func (x *ScheduleQuota) GetEndsAt() int64 {
 	return 0
 }
 
-var File_actors_feature_timers_timers_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_timers_timers_proto protoreflect.FileDescriptor
 
-const file_actors_feature_timers_timers_proto_rawDesc = "" +
+const file_actors_feature_messaging_timers_timers_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/timers/timers.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"x\n" +
+	",actors/feature/messaging/timers/timers.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"x\n" +
 	"\x14SetAutoDeleteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1768,19 +1768,19 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\rwithout sound\x1a\x11без звука\"\f静音发送Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_timers_timers_proto_rawDescOnce sync.Once
-	file_actors_feature_timers_timers_proto_rawDescData []byte
+	file_actors_feature_messaging_timers_timers_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_timers_timers_proto_rawDescData []byte
 )
 
-func file_actors_feature_timers_timers_proto_rawDescGZIP() []byte {
-	file_actors_feature_timers_timers_proto_rawDescOnce.Do(func() {
-		file_actors_feature_timers_timers_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_timers_timers_proto_rawDesc), len(file_actors_feature_timers_timers_proto_rawDesc)))
+func file_actors_feature_messaging_timers_timers_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_timers_timers_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_timers_timers_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_timers_timers_proto_rawDesc), len(file_actors_feature_messaging_timers_timers_proto_rawDesc)))
 	})
-	return file_actors_feature_timers_timers_proto_rawDescData
+	return file_actors_feature_messaging_timers_timers_proto_rawDescData
 }
 
-var file_actors_feature_timers_timers_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
-var file_actors_feature_timers_timers_proto_goTypes = []any{
+var file_actors_feature_messaging_timers_timers_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_actors_feature_messaging_timers_timers_proto_goTypes = []any{
 	(*SetAutoDeleteRequest)(nil),       // 0: kith.v1.SetAutoDeleteRequest
 	(*SetAutoDeleteResponse)(nil),      // 1: kith.v1.SetAutoDeleteResponse
 	(*AutoDeleteRequest)(nil),          // 2: kith.v1.AutoDeleteRequest
@@ -1816,7 +1816,7 @@ var file_actors_feature_timers_timers_proto_goTypes = []any{
 	(*Content)(nil),                    // 32: kith.v1.Content
 	(*Reply)(nil),                      // 33: kith.v1.Reply
 }
-var file_actors_feature_timers_timers_proto_depIdxs = []int32{
+var file_actors_feature_messaging_timers_timers_proto_depIdxs = []int32{
 	32, // 0: kith.v1.ScheduleRequest.content:type_name -> kith.v1.Content
 	33, // 1: kith.v1.ScheduleRequest.reply:type_name -> kith.v1.Reply
 	32, // 2: kith.v1.ChangeScheduledRequest.content:type_name -> kith.v1.Content
@@ -1856,28 +1856,28 @@ var file_actors_feature_timers_timers_proto_depIdxs = []int32{
 	0,  // [0:8] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_timers_timers_proto_init() }
-func file_actors_feature_timers_timers_proto_init() {
-	if File_actors_feature_timers_timers_proto != nil {
+func init() { file_actors_feature_messaging_timers_timers_proto_init() }
+func file_actors_feature_messaging_timers_timers_proto_init() {
+	if File_actors_feature_messaging_timers_timers_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_timers_timers_proto_rawDesc), len(file_actors_feature_timers_timers_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_timers_timers_proto_rawDesc), len(file_actors_feature_messaging_timers_timers_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_timers_timers_proto_goTypes,
-		DependencyIndexes: file_actors_feature_timers_timers_proto_depIdxs,
-		MessageInfos:      file_actors_feature_timers_timers_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_timers_timers_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_timers_timers_proto_depIdxs,
+		MessageInfos:      file_actors_feature_messaging_timers_timers_proto_msgTypes,
 	}.Build()
-	File_actors_feature_timers_timers_proto = out.File
-	file_actors_feature_timers_timers_proto_goTypes = nil
-	file_actors_feature_timers_timers_proto_depIdxs = nil
+	File_actors_feature_messaging_timers_timers_proto = out.File
+	file_actors_feature_messaging_timers_timers_proto_goTypes = nil
+	file_actors_feature_messaging_timers_timers_proto_depIdxs = nil
 }

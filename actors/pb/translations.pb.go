@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/translations/translations.proto
+// source: actors/feature/automation/translations/translations.proto
 
 package pb
 
@@ -30,7 +30,7 @@ type TranslationCapabilitiesRequest struct {
 
 func (x *TranslationCapabilitiesRequest) Reset() {
 	*x = TranslationCapabilitiesRequest{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -42,7 +42,7 @@ func (x *TranslationCapabilitiesRequest) String() string {
 func (*TranslationCapabilitiesRequest) ProtoMessage() {}
 
 func (x *TranslationCapabilitiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[0]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,7 +55,7 @@ func (x *TranslationCapabilitiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TranslationCapabilitiesRequest.ProtoReflect.Descriptor instead.
 func (*TranslationCapabilitiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *TranslationCapabilitiesRequest) GetLanguage() string {
@@ -77,7 +77,7 @@ type TranslationCapabilitiesResponse struct {
 
 func (x *TranslationCapabilitiesResponse) Reset() {
 	*x = TranslationCapabilitiesResponse{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -89,7 +89,7 @@ func (x *TranslationCapabilitiesResponse) String() string {
 func (*TranslationCapabilitiesResponse) ProtoMessage() {}
 
 func (x *TranslationCapabilitiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[1]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -102,7 +102,7 @@ func (x *TranslationCapabilitiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TranslationCapabilitiesResponse.ProtoReflect.Descriptor instead.
 func (*TranslationCapabilitiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *TranslationCapabilitiesResponse) GetTranslator() *Processor {
@@ -146,7 +146,7 @@ type TranslateRequest struct {
 
 func (x *TranslateRequest) Reset() {
 	*x = TranslateRequest{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -158,7 +158,7 @@ func (x *TranslateRequest) String() string {
 func (*TranslateRequest) ProtoMessage() {}
 
 func (x *TranslateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[2]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -171,7 +171,7 @@ func (x *TranslateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TranslateRequest.ProtoReflect.Descriptor instead.
 func (*TranslateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *TranslateRequest) GetConversationId() uint64 {
@@ -212,7 +212,7 @@ type TranslateResponse struct {
 
 func (x *TranslateResponse) Reset() {
 	*x = TranslateResponse{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -224,7 +224,7 @@ func (x *TranslateResponse) String() string {
 func (*TranslateResponse) ProtoMessage() {}
 
 func (x *TranslateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[3]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -237,7 +237,7 @@ func (x *TranslateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TranslateResponse.ProtoReflect.Descriptor instead.
 func (*TranslateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *TranslateResponse) GetText() string {
@@ -264,7 +264,7 @@ type TranscribeRequest struct {
 
 func (x *TranscribeRequest) Reset() {
 	*x = TranscribeRequest{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -276,7 +276,7 @@ func (x *TranscribeRequest) String() string {
 func (*TranscribeRequest) ProtoMessage() {}
 
 func (x *TranscribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[4]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -289,7 +289,7 @@ func (x *TranscribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TranscribeRequest.ProtoReflect.Descriptor instead.
 func (*TranscribeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *TranscribeRequest) GetConversationId() uint64 {
@@ -315,7 +315,7 @@ type TranscribeResponse struct {
 
 func (x *TranscribeResponse) Reset() {
 	*x = TranscribeResponse{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -327,7 +327,7 @@ func (x *TranscribeResponse) String() string {
 func (*TranscribeResponse) ProtoMessage() {}
 
 func (x *TranscribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[5]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -340,7 +340,7 @@ func (x *TranscribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TranscribeResponse.ProtoReflect.Descriptor instead.
 func (*TranscribeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TranscribeResponse) GetText() string {
@@ -360,7 +360,7 @@ type OriginalRequest struct {
 
 func (x *OriginalRequest) Reset() {
 	*x = OriginalRequest{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -372,7 +372,7 @@ func (x *OriginalRequest) String() string {
 func (*OriginalRequest) ProtoMessage() {}
 
 func (x *OriginalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[6]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -385,7 +385,7 @@ func (x *OriginalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OriginalRequest.ProtoReflect.Descriptor instead.
 func (*OriginalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *OriginalRequest) GetConversationId() uint64 {
@@ -413,7 +413,7 @@ type OriginalResponse struct {
 
 func (x *OriginalResponse) Reset() {
 	*x = OriginalResponse{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -425,7 +425,7 @@ func (x *OriginalResponse) String() string {
 func (*OriginalResponse) ProtoMessage() {}
 
 func (x *OriginalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[7]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +438,7 @@ func (x *OriginalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OriginalResponse.ProtoReflect.Descriptor instead.
 func (*OriginalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OriginalResponse) GetText() string {
@@ -472,7 +472,7 @@ type TranslationAllowedRequest struct {
 
 func (x *TranslationAllowedRequest) Reset() {
 	*x = TranslationAllowedRequest{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -484,7 +484,7 @@ func (x *TranslationAllowedRequest) String() string {
 func (*TranslationAllowedRequest) ProtoMessage() {}
 
 func (x *TranslationAllowedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[8]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -497,7 +497,7 @@ func (x *TranslationAllowedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TranslationAllowedRequest.ProtoReflect.Descriptor instead.
 func (*TranslationAllowedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TranslationAllowedRequest) GetVoice() bool {
@@ -523,7 +523,7 @@ type TranslationAllowedResponse struct {
 
 func (x *TranslationAllowedResponse) Reset() {
 	*x = TranslationAllowedResponse{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -535,7 +535,7 @@ func (x *TranslationAllowedResponse) String() string {
 func (*TranslationAllowedResponse) ProtoMessage() {}
 
 func (x *TranslationAllowedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[9]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -548,7 +548,7 @@ func (x *TranslationAllowedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TranslationAllowedResponse.ProtoReflect.Descriptor instead.
 func (*TranslationAllowedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TranslationAllowedResponse) GetStrict() bool {
@@ -570,7 +570,7 @@ type SpendTranslationRequest struct {
 
 func (x *SpendTranslationRequest) Reset() {
 	*x = SpendTranslationRequest{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -582,7 +582,7 @@ func (x *SpendTranslationRequest) String() string {
 func (*SpendTranslationRequest) ProtoMessage() {}
 
 func (x *SpendTranslationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[10]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -595,7 +595,7 @@ func (x *SpendTranslationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendTranslationRequest.ProtoReflect.Descriptor instead.
 func (*SpendTranslationRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SpendTranslationRequest) GetVoice() bool {
@@ -627,7 +627,7 @@ type SpendTranslationResponse struct {
 
 func (x *SpendTranslationResponse) Reset() {
 	*x = SpendTranslationResponse{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -639,7 +639,7 @@ func (x *SpendTranslationResponse) String() string {
 func (*SpendTranslationResponse) ProtoMessage() {}
 
 func (x *SpendTranslationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[11]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -652,7 +652,7 @@ func (x *SpendTranslationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendTranslationResponse.ProtoReflect.Descriptor instead.
 func (*SpendTranslationResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{11}
 }
 
 type ListProcessorsRequest struct {
@@ -664,7 +664,7 @@ type ListProcessorsRequest struct {
 
 func (x *ListProcessorsRequest) Reset() {
 	*x = ListProcessorsRequest{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -676,7 +676,7 @@ func (x *ListProcessorsRequest) String() string {
 func (*ListProcessorsRequest) ProtoMessage() {}
 
 func (x *ListProcessorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[12]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -689,7 +689,7 @@ func (x *ListProcessorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProcessorsRequest.ProtoReflect.Descriptor instead.
 func (*ListProcessorsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListProcessorsRequest) GetLanguage() string {
@@ -710,7 +710,7 @@ type ListProcessorsResponse struct {
 
 func (x *ListProcessorsResponse) Reset() {
 	*x = ListProcessorsResponse{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +722,7 @@ func (x *ListProcessorsResponse) String() string {
 func (*ListProcessorsResponse) ProtoMessage() {}
 
 func (x *ListProcessorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[13]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +735,7 @@ func (x *ListProcessorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProcessorsResponse.ProtoReflect.Descriptor instead.
 func (*ListProcessorsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListProcessorsResponse) GetProcessors() []*Processor {
@@ -778,7 +778,7 @@ type Processor struct {
 
 func (x *Processor) Reset() {
 	*x = Processor{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -790,7 +790,7 @@ func (x *Processor) String() string {
 func (*Processor) ProtoMessage() {}
 
 func (x *Processor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[14]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -803,7 +803,7 @@ func (x *Processor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Processor.ProtoReflect.Descriptor instead.
 func (*Processor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Processor) GetId() string {
@@ -880,7 +880,7 @@ type TranslationQuota struct {
 
 func (x *TranslationQuota) Reset() {
 	*x = TranslationQuota{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +892,7 @@ func (x *TranslationQuota) String() string {
 func (*TranslationQuota) ProtoMessage() {}
 
 func (x *TranslationQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[15]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +905,7 @@ func (x *TranslationQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TranslationQuota.ProtoReflect.Descriptor instead.
 func (*TranslationQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TranslationQuota) GetUntil() int64 {
@@ -925,7 +925,7 @@ type Processor_Field struct {
 
 func (x *Processor_Field) Reset() {
 	*x = Processor_Field{}
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +937,7 @@ func (x *Processor_Field) String() string {
 func (*Processor_Field) ProtoMessage() {}
 
 func (x *Processor_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_translations_translations_proto_msgTypes[16]
+	mi := &file_actors_feature_automation_translations_translations_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +950,7 @@ func (x *Processor_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Processor_Field.ProtoReflect.Descriptor instead.
 func (*Processor_Field) Descriptor() ([]byte, []int) {
-	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{14, 0}
+	return file_actors_feature_automation_translations_translations_proto_rawDescGZIP(), []int{14, 0}
 }
 
 func (x *Processor_Field) GetName() string {
@@ -967,11 +967,11 @@ func (x *Processor_Field) GetAbout() string {
 	return ""
 }
 
-var File_actors_feature_translations_translations_proto protoreflect.FileDescriptor
+var File_actors_feature_automation_translations_translations_proto protoreflect.FileDescriptor
 
-const file_actors_feature_translations_translations_proto_rawDesc = "" +
+const file_actors_feature_automation_translations_translations_proto_rawDesc = "" +
 	"\n" +
-	".actors/feature/translations/translations.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"<\n" +
+	"9actors/feature/automation/translations/translations.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"<\n" +
 	"\x1eTranslationCapabilitiesRequest\x12\x1a\n" +
 	"\blanguage\x18\x01 \x01(\tR\blanguage\"\xbd\x01\n" +
 	"\x1fTranslationCapabilitiesResponse\x122\n" +
@@ -1048,19 +1048,19 @@ const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"\x04List\x12\x1e.kith.v1.ListProcessorsRequest\x1a\x1f.kith.v1.ListProcessorsResponse\"\x0f\x8a\xb5\x18\b@\x01P\x01`\x01p\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_translations_translations_proto_rawDescOnce sync.Once
-	file_actors_feature_translations_translations_proto_rawDescData []byte
+	file_actors_feature_automation_translations_translations_proto_rawDescOnce sync.Once
+	file_actors_feature_automation_translations_translations_proto_rawDescData []byte
 )
 
-func file_actors_feature_translations_translations_proto_rawDescGZIP() []byte {
-	file_actors_feature_translations_translations_proto_rawDescOnce.Do(func() {
-		file_actors_feature_translations_translations_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_translations_translations_proto_rawDesc), len(file_actors_feature_translations_translations_proto_rawDesc)))
+func file_actors_feature_automation_translations_translations_proto_rawDescGZIP() []byte {
+	file_actors_feature_automation_translations_translations_proto_rawDescOnce.Do(func() {
+		file_actors_feature_automation_translations_translations_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_automation_translations_translations_proto_rawDesc), len(file_actors_feature_automation_translations_translations_proto_rawDesc)))
 	})
-	return file_actors_feature_translations_translations_proto_rawDescData
+	return file_actors_feature_automation_translations_translations_proto_rawDescData
 }
 
-var file_actors_feature_translations_translations_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
-var file_actors_feature_translations_translations_proto_goTypes = []any{
+var file_actors_feature_automation_translations_translations_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_actors_feature_automation_translations_translations_proto_goTypes = []any{
 	(*TranslationCapabilitiesRequest)(nil),  // 0: kith.v1.TranslationCapabilitiesRequest
 	(*TranslationCapabilitiesResponse)(nil), // 1: kith.v1.TranslationCapabilitiesResponse
 	(*TranslateRequest)(nil),                // 2: kith.v1.TranslateRequest
@@ -1079,7 +1079,7 @@ var file_actors_feature_translations_translations_proto_goTypes = []any{
 	(*TranslationQuota)(nil),                // 15: kith.v1.TranslationQuota
 	(*Processor_Field)(nil),                 // 16: kith.v1.Processor.Field
 }
-var file_actors_feature_translations_translations_proto_depIdxs = []int32{
+var file_actors_feature_automation_translations_translations_proto_depIdxs = []int32{
 	14, // 0: kith.v1.TranslationCapabilitiesResponse.translator:type_name -> kith.v1.Processor
 	14, // 1: kith.v1.TranslationCapabilitiesResponse.transcriber:type_name -> kith.v1.Processor
 	14, // 2: kith.v1.ListProcessorsResponse.processors:type_name -> kith.v1.Processor
@@ -1105,9 +1105,9 @@ var file_actors_feature_translations_translations_proto_depIdxs = []int32{
 	0,  // [0:4] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_translations_translations_proto_init() }
-func file_actors_feature_translations_translations_proto_init() {
-	if File_actors_feature_translations_translations_proto != nil {
+func init() { file_actors_feature_automation_translations_translations_proto_init() }
+func file_actors_feature_automation_translations_translations_proto_init() {
+	if File_actors_feature_automation_translations_translations_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -1115,17 +1115,17 @@ func file_actors_feature_translations_translations_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_translations_translations_proto_rawDesc), len(file_actors_feature_translations_translations_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_automation_translations_translations_proto_rawDesc), len(file_actors_feature_automation_translations_translations_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
-		GoTypes:           file_actors_feature_translations_translations_proto_goTypes,
-		DependencyIndexes: file_actors_feature_translations_translations_proto_depIdxs,
-		MessageInfos:      file_actors_feature_translations_translations_proto_msgTypes,
+		GoTypes:           file_actors_feature_automation_translations_translations_proto_goTypes,
+		DependencyIndexes: file_actors_feature_automation_translations_translations_proto_depIdxs,
+		MessageInfos:      file_actors_feature_automation_translations_translations_proto_msgTypes,
 	}.Build()
-	File_actors_feature_translations_translations_proto = out.File
-	file_actors_feature_translations_translations_proto_goTypes = nil
-	file_actors_feature_translations_translations_proto_depIdxs = nil
+	File_actors_feature_automation_translations_translations_proto = out.File
+	file_actors_feature_automation_translations_translations_proto_goTypes = nil
+	file_actors_feature_automation_translations_translations_proto_depIdxs = nil
 }

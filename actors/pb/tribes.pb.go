@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/tribes/tribes.proto
+// source: actors/feature/community/tribes/tribes.proto
 
 package pb
 
@@ -72,11 +72,11 @@ func (x TribeRecord_What) String() string {
 }
 
 func (TribeRecord_What) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_tribes_tribes_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_community_tribes_tribes_proto_enumTypes[0].Descriptor()
 }
 
 func (TribeRecord_What) Type() protoreflect.EnumType {
-	return &file_actors_feature_tribes_tribes_proto_enumTypes[0]
+	return &file_actors_feature_community_tribes_tribes_proto_enumTypes[0]
 }
 
 func (x TribeRecord_What) Number() protoreflect.EnumNumber {
@@ -85,7 +85,7 @@ func (x TribeRecord_What) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TribeRecord_What.Descriptor instead.
 func (TribeRecord_What) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63, 0}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{63, 0}
 }
 
 // CreateTribeRequest requires a `request_id`, from which the tribe's ID is derived.
@@ -110,7 +110,7 @@ type CreateTribeRequest struct {
 
 func (x *CreateTribeRequest) Reset() {
 	*x = CreateTribeRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[0]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -122,7 +122,7 @@ func (x *CreateTribeRequest) String() string {
 func (*CreateTribeRequest) ProtoMessage() {}
 
 func (x *CreateTribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[0]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -135,7 +135,7 @@ func (x *CreateTribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTribeRequest.ProtoReflect.Descriptor instead.
 func (*CreateTribeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *CreateTribeRequest) GetRequestId() string {
@@ -224,7 +224,7 @@ type CreateTribeResponse struct {
 
 func (x *CreateTribeResponse) Reset() {
 	*x = CreateTribeResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[1]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -236,7 +236,7 @@ func (x *CreateTribeResponse) String() string {
 func (*CreateTribeResponse) ProtoMessage() {}
 
 func (x *CreateTribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[1]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -249,7 +249,7 @@ func (x *CreateTribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTribeResponse.ProtoReflect.Descriptor instead.
 func (*CreateTribeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *CreateTribeResponse) GetConversationId() uint64 {
@@ -269,7 +269,7 @@ type GetTribeRequest struct {
 
 func (x *GetTribeRequest) Reset() {
 	*x = GetTribeRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[2]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -281,7 +281,7 @@ func (x *GetTribeRequest) String() string {
 func (*GetTribeRequest) ProtoMessage() {}
 
 func (x *GetTribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[2]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -294,7 +294,7 @@ func (x *GetTribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTribeRequest.ProtoReflect.Descriptor instead.
 func (*GetTribeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetTribeRequest) GetConversationId() uint64 {
@@ -341,7 +341,7 @@ type GetTribeResponse struct {
 
 func (x *GetTribeResponse) Reset() {
 	*x = GetTribeResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[3]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -353,7 +353,7 @@ func (x *GetTribeResponse) String() string {
 func (*GetTribeResponse) ProtoMessage() {}
 
 func (x *GetTribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[3]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -366,7 +366,7 @@ func (x *GetTribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTribeResponse.ProtoReflect.Descriptor instead.
 func (*GetTribeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetTribeResponse) GetConversationId() uint64 {
@@ -526,7 +526,7 @@ type ListTribesRequest struct {
 
 func (x *ListTribesRequest) Reset() {
 	*x = ListTribesRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[4]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -538,7 +538,7 @@ func (x *ListTribesRequest) String() string {
 func (*ListTribesRequest) ProtoMessage() {}
 
 func (x *ListTribesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[4]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -551,7 +551,7 @@ func (x *ListTribesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTribesRequest.ProtoReflect.Descriptor instead.
 func (*ListTribesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListTribesRequest) GetCursor() string {
@@ -579,7 +579,7 @@ type ListTribesResponse struct {
 
 func (x *ListTribesResponse) Reset() {
 	*x = ListTribesResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[5]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +591,7 @@ func (x *ListTribesResponse) String() string {
 func (*ListTribesResponse) ProtoMessage() {}
 
 func (x *ListTribesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[5]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +604,7 @@ func (x *ListTribesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTribesResponse.ProtoReflect.Descriptor instead.
 func (*ListTribesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListTribesResponse) GetTribes() []*TribeCard {
@@ -637,7 +637,7 @@ type TribeCard struct {
 
 func (x *TribeCard) Reset() {
 	*x = TribeCard{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[6]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -649,7 +649,7 @@ func (x *TribeCard) String() string {
 func (*TribeCard) ProtoMessage() {}
 
 func (x *TribeCard) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[6]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -662,7 +662,7 @@ func (x *TribeCard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeCard.ProtoReflect.Descriptor instead.
 func (*TribeCard) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TribeCard) GetConversationId() uint64 {
@@ -737,7 +737,7 @@ type ChangeTribeRequest struct {
 
 func (x *ChangeTribeRequest) Reset() {
 	*x = ChangeTribeRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[7]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +749,7 @@ func (x *ChangeTribeRequest) String() string {
 func (*ChangeTribeRequest) ProtoMessage() {}
 
 func (x *ChangeTribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[7]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +762,7 @@ func (x *ChangeTribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTribeRequest.ProtoReflect.Descriptor instead.
 func (*ChangeTribeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ChangeTribeRequest) GetConversationId() uint64 {
@@ -858,7 +858,7 @@ type TribeTags struct {
 
 func (x *TribeTags) Reset() {
 	*x = TribeTags{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[8]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +870,7 @@ func (x *TribeTags) String() string {
 func (*TribeTags) ProtoMessage() {}
 
 func (x *TribeTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[8]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +883,7 @@ func (x *TribeTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeTags.ProtoReflect.Descriptor instead.
 func (*TribeTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TribeTags) GetTags() []string {
@@ -901,7 +901,7 @@ type ChangeTribeResponse struct {
 
 func (x *ChangeTribeResponse) Reset() {
 	*x = ChangeTribeResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[9]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -913,7 +913,7 @@ func (x *ChangeTribeResponse) String() string {
 func (*ChangeTribeResponse) ProtoMessage() {}
 
 func (x *ChangeTribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[9]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -926,7 +926,7 @@ func (x *ChangeTribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTribeResponse.ProtoReflect.Descriptor instead.
 func (*ChangeTribeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{9}
 }
 
 type DissolveTribeRequest struct {
@@ -939,7 +939,7 @@ type DissolveTribeRequest struct {
 
 func (x *DissolveTribeRequest) Reset() {
 	*x = DissolveTribeRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[10]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -951,7 +951,7 @@ func (x *DissolveTribeRequest) String() string {
 func (*DissolveTribeRequest) ProtoMessage() {}
 
 func (x *DissolveTribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[10]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -964,7 +964,7 @@ func (x *DissolveTribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveTribeRequest.ProtoReflect.Descriptor instead.
 func (*DissolveTribeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DissolveTribeRequest) GetConversationId() uint64 {
@@ -990,7 +990,7 @@ type DissolveTribeResponse struct {
 
 func (x *DissolveTribeResponse) Reset() {
 	*x = DissolveTribeResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[11]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1002,7 @@ func (x *DissolveTribeResponse) String() string {
 func (*DissolveTribeResponse) ProtoMessage() {}
 
 func (x *DissolveTribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[11]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1015,7 @@ func (x *DissolveTribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveTribeResponse.ProtoReflect.Descriptor instead.
 func (*DissolveTribeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DissolveTribeResponse) GetEndsAt() int64 {
@@ -1035,7 +1035,7 @@ type RestoreTribeRequest struct {
 
 func (x *RestoreTribeRequest) Reset() {
 	*x = RestoreTribeRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[12]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1047,7 +1047,7 @@ func (x *RestoreTribeRequest) String() string {
 func (*RestoreTribeRequest) ProtoMessage() {}
 
 func (x *RestoreTribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[12]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1060,7 +1060,7 @@ func (x *RestoreTribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTribeRequest.ProtoReflect.Descriptor instead.
 func (*RestoreTribeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RestoreTribeRequest) GetConversationId() uint64 {
@@ -1085,7 +1085,7 @@ type RestoreTribeResponse struct {
 
 func (x *RestoreTribeResponse) Reset() {
 	*x = RestoreTribeResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[13]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1097,7 +1097,7 @@ func (x *RestoreTribeResponse) String() string {
 func (*RestoreTribeResponse) ProtoMessage() {}
 
 func (x *RestoreTribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[13]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1110,7 @@ func (x *RestoreTribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTribeResponse.ProtoReflect.Descriptor instead.
 func (*RestoreTribeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{13}
 }
 
 type MembershipLogRequest struct {
@@ -1125,7 +1125,7 @@ type MembershipLogRequest struct {
 
 func (x *MembershipLogRequest) Reset() {
 	*x = MembershipLogRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[14]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1137,7 +1137,7 @@ func (x *MembershipLogRequest) String() string {
 func (*MembershipLogRequest) ProtoMessage() {}
 
 func (x *MembershipLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[14]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1150,7 +1150,7 @@ func (x *MembershipLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembershipLogRequest.ProtoReflect.Descriptor instead.
 func (*MembershipLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MembershipLogRequest) GetConversationId() uint64 {
@@ -1191,7 +1191,7 @@ type MembershipLogResponse struct {
 
 func (x *MembershipLogResponse) Reset() {
 	*x = MembershipLogResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[15]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1203,7 +1203,7 @@ func (x *MembershipLogResponse) String() string {
 func (*MembershipLogResponse) ProtoMessage() {}
 
 func (x *MembershipLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[15]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1216,7 +1216,7 @@ func (x *MembershipLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembershipLogResponse.ProtoReflect.Descriptor instead.
 func (*MembershipLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MembershipLogResponse) GetRecords() []*TribeRecordItem {
@@ -1247,7 +1247,7 @@ type TribeRecordItem struct {
 
 func (x *TribeRecordItem) Reset() {
 	*x = TribeRecordItem{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[16]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1259,7 +1259,7 @@ func (x *TribeRecordItem) String() string {
 func (*TribeRecordItem) ProtoMessage() {}
 
 func (x *TribeRecordItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[16]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1272,7 +1272,7 @@ func (x *TribeRecordItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecordItem.ProtoReflect.Descriptor instead.
 func (*TribeRecordItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TribeRecordItem) GetUserId() string {
@@ -1317,7 +1317,7 @@ type CreateTribeGroupRequest struct {
 
 func (x *CreateTribeGroupRequest) Reset() {
 	*x = CreateTribeGroupRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[17]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1329,7 +1329,7 @@ func (x *CreateTribeGroupRequest) String() string {
 func (*CreateTribeGroupRequest) ProtoMessage() {}
 
 func (x *CreateTribeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[17]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1342,7 +1342,7 @@ func (x *CreateTribeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTribeGroupRequest.ProtoReflect.Descriptor instead.
 func (*CreateTribeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CreateTribeGroupRequest) GetRequestId() string {
@@ -1389,7 +1389,7 @@ type CreateTribeGroupResponse struct {
 
 func (x *CreateTribeGroupResponse) Reset() {
 	*x = CreateTribeGroupResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[18]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1401,7 +1401,7 @@ func (x *CreateTribeGroupResponse) String() string {
 func (*CreateTribeGroupResponse) ProtoMessage() {}
 
 func (x *CreateTribeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[18]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1414,7 +1414,7 @@ func (x *CreateTribeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTribeGroupResponse.ProtoReflect.Descriptor instead.
 func (*CreateTribeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateTribeGroupResponse) GetConversationId() uint64 {
@@ -1433,7 +1433,7 @@ type TribeGroupsRequest struct {
 
 func (x *TribeGroupsRequest) Reset() {
 	*x = TribeGroupsRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[19]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1445,7 @@ func (x *TribeGroupsRequest) String() string {
 func (*TribeGroupsRequest) ProtoMessage() {}
 
 func (x *TribeGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[19]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1458,7 @@ func (x *TribeGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroupsRequest.ProtoReflect.Descriptor instead.
 func (*TribeGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TribeGroupsRequest) GetConversationId() uint64 {
@@ -1478,7 +1478,7 @@ type TribeGroupsResponse struct {
 
 func (x *TribeGroupsResponse) Reset() {
 	*x = TribeGroupsResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[20]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1490,7 +1490,7 @@ func (x *TribeGroupsResponse) String() string {
 func (*TribeGroupsResponse) ProtoMessage() {}
 
 func (x *TribeGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[20]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1503,7 +1503,7 @@ func (x *TribeGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroupsResponse.ProtoReflect.Descriptor instead.
 func (*TribeGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TribeGroupsResponse) GetGroups() []*TribeGroupCard {
@@ -1528,7 +1528,7 @@ type TribeGroupCard struct {
 
 func (x *TribeGroupCard) Reset() {
 	*x = TribeGroupCard{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[21]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +1540,7 @@ func (x *TribeGroupCard) String() string {
 func (*TribeGroupCard) ProtoMessage() {}
 
 func (x *TribeGroupCard) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[21]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +1553,7 @@ func (x *TribeGroupCard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroupCard.ProtoReflect.Descriptor instead.
 func (*TribeGroupCard) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TribeGroupCard) GetConversationId() uint64 {
@@ -1610,7 +1610,7 @@ type RemoveTribeGroupRequest struct {
 
 func (x *RemoveTribeGroupRequest) Reset() {
 	*x = RemoveTribeGroupRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[22]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1622,7 +1622,7 @@ func (x *RemoveTribeGroupRequest) String() string {
 func (*RemoveTribeGroupRequest) ProtoMessage() {}
 
 func (x *RemoveTribeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[22]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1635,7 +1635,7 @@ func (x *RemoveTribeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTribeGroupRequest.ProtoReflect.Descriptor instead.
 func (*RemoveTribeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RemoveTribeGroupRequest) GetConversationId() uint64 {
@@ -1674,7 +1674,7 @@ type RemoveTribeGroupResponse struct {
 
 func (x *RemoveTribeGroupResponse) Reset() {
 	*x = RemoveTribeGroupResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[23]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1686,7 +1686,7 @@ func (x *RemoveTribeGroupResponse) String() string {
 func (*RemoveTribeGroupResponse) ProtoMessage() {}
 
 func (x *RemoveTribeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[23]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1699,7 +1699,7 @@ func (x *RemoveTribeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTribeGroupResponse.ProtoReflect.Descriptor instead.
 func (*RemoveTribeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{23}
 }
 
 type TribeMemberStatusRequest struct {
@@ -1712,7 +1712,7 @@ type TribeMemberStatusRequest struct {
 
 func (x *TribeMemberStatusRequest) Reset() {
 	*x = TribeMemberStatusRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[24]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1724,7 @@ func (x *TribeMemberStatusRequest) String() string {
 func (*TribeMemberStatusRequest) ProtoMessage() {}
 
 func (x *TribeMemberStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[24]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1737,7 @@ func (x *TribeMemberStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeMemberStatusRequest.ProtoReflect.Descriptor instead.
 func (*TribeMemberStatusRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TribeMemberStatusRequest) GetConversationId() uint64 {
@@ -1765,7 +1765,7 @@ type TribeMemberStatusResponse struct {
 
 func (x *TribeMemberStatusResponse) Reset() {
 	*x = TribeMemberStatusResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[25]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1777,7 +1777,7 @@ func (x *TribeMemberStatusResponse) String() string {
 func (*TribeMemberStatusResponse) ProtoMessage() {}
 
 func (x *TribeMemberStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[25]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1790,7 +1790,7 @@ func (x *TribeMemberStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeMemberStatusResponse.ProtoReflect.Descriptor instead.
 func (*TribeMemberStatusResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TribeMemberStatusResponse) GetRole() Role {
@@ -1826,7 +1826,7 @@ type TribeAdmitsRequest struct {
 
 func (x *TribeAdmitsRequest) Reset() {
 	*x = TribeAdmitsRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[26]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +1838,7 @@ func (x *TribeAdmitsRequest) String() string {
 func (*TribeAdmitsRequest) ProtoMessage() {}
 
 func (x *TribeAdmitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[26]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +1851,7 @@ func (x *TribeAdmitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeAdmitsRequest.ProtoReflect.Descriptor instead.
 func (*TribeAdmitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TribeAdmitsRequest) GetConversationId() uint64 {
@@ -1892,7 +1892,7 @@ type TribeAdmitsResponse struct {
 
 func (x *TribeAdmitsResponse) Reset() {
 	*x = TribeAdmitsResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[27]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1904,7 +1904,7 @@ func (x *TribeAdmitsResponse) String() string {
 func (*TribeAdmitsResponse) ProtoMessage() {}
 
 func (x *TribeAdmitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[27]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1917,7 +1917,7 @@ func (x *TribeAdmitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeAdmitsResponse.ProtoReflect.Descriptor instead.
 func (*TribeAdmitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *TribeAdmitsResponse) GetOutsiders() []string {
@@ -1943,7 +1943,7 @@ type TribeGroupCardRequest struct {
 
 func (x *TribeGroupCardRequest) Reset() {
 	*x = TribeGroupCardRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[28]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1955,7 +1955,7 @@ func (x *TribeGroupCardRequest) String() string {
 func (*TribeGroupCardRequest) ProtoMessage() {}
 
 func (x *TribeGroupCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[28]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +1968,7 @@ func (x *TribeGroupCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroupCardRequest.ProtoReflect.Descriptor instead.
 func (*TribeGroupCardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TribeGroupCardRequest) GetConversationId() uint64 {
@@ -1988,7 +1988,7 @@ type AttachTribeGroupRequest struct {
 
 func (x *AttachTribeGroupRequest) Reset() {
 	*x = AttachTribeGroupRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[29]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2000,7 @@ func (x *AttachTribeGroupRequest) String() string {
 func (*AttachTribeGroupRequest) ProtoMessage() {}
 
 func (x *AttachTribeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[29]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2013,7 @@ func (x *AttachTribeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachTribeGroupRequest.ProtoReflect.Descriptor instead.
 func (*AttachTribeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AttachTribeGroupRequest) GetGroupId() uint64 {
@@ -2038,7 +2038,7 @@ type AttachTribeGroupResponse struct {
 
 func (x *AttachTribeGroupResponse) Reset() {
 	*x = AttachTribeGroupResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[30]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2050,7 +2050,7 @@ func (x *AttachTribeGroupResponse) String() string {
 func (*AttachTribeGroupResponse) ProtoMessage() {}
 
 func (x *AttachTribeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[30]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2063,7 +2063,7 @@ func (x *AttachTribeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachTribeGroupResponse.ProtoReflect.Descriptor instead.
 func (*AttachTribeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{30}
 }
 
 type ReviewTribeGroupRequest struct {
@@ -2075,7 +2075,7 @@ type ReviewTribeGroupRequest struct {
 
 func (x *ReviewTribeGroupRequest) Reset() {
 	*x = ReviewTribeGroupRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[31]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2087,7 +2087,7 @@ func (x *ReviewTribeGroupRequest) String() string {
 func (*ReviewTribeGroupRequest) ProtoMessage() {}
 
 func (x *ReviewTribeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[31]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2100,7 +2100,7 @@ func (x *ReviewTribeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewTribeGroupRequest.ProtoReflect.Descriptor instead.
 func (*ReviewTribeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReviewTribeGroupRequest) GetCursor() string {
@@ -2118,7 +2118,7 @@ type ReviewTribeGroupResponse struct {
 
 func (x *ReviewTribeGroupResponse) Reset() {
 	*x = ReviewTribeGroupResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[32]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2130,7 +2130,7 @@ func (x *ReviewTribeGroupResponse) String() string {
 func (*ReviewTribeGroupResponse) ProtoMessage() {}
 
 func (x *ReviewTribeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[32]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2143,7 +2143,7 @@ func (x *ReviewTribeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewTribeGroupResponse.ProtoReflect.Descriptor instead.
 func (*ReviewTribeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{32}
 }
 
 type DetachTribeGroupRequest struct {
@@ -2154,7 +2154,7 @@ type DetachTribeGroupRequest struct {
 
 func (x *DetachTribeGroupRequest) Reset() {
 	*x = DetachTribeGroupRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[33]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2166,7 +2166,7 @@ func (x *DetachTribeGroupRequest) String() string {
 func (*DetachTribeGroupRequest) ProtoMessage() {}
 
 func (x *DetachTribeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[33]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2179,7 +2179,7 @@ func (x *DetachTribeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachTribeGroupRequest.ProtoReflect.Descriptor instead.
 func (*DetachTribeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{33}
 }
 
 type DetachTribeGroupResponse struct {
@@ -2190,7 +2190,7 @@ type DetachTribeGroupResponse struct {
 
 func (x *DetachTribeGroupResponse) Reset() {
 	*x = DetachTribeGroupResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[34]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2202,7 +2202,7 @@ func (x *DetachTribeGroupResponse) String() string {
 func (*DetachTribeGroupResponse) ProtoMessage() {}
 
 func (x *DetachTribeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[34]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2215,7 +2215,7 @@ func (x *DetachTribeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachTribeGroupResponse.ProtoReflect.Descriptor instead.
 func (*DetachTribeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{34}
 }
 
 type SyncTribeMembershipRequest struct {
@@ -2229,7 +2229,7 @@ type SyncTribeMembershipRequest struct {
 
 func (x *SyncTribeMembershipRequest) Reset() {
 	*x = SyncTribeMembershipRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[35]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2241,7 @@ func (x *SyncTribeMembershipRequest) String() string {
 func (*SyncTribeMembershipRequest) ProtoMessage() {}
 
 func (x *SyncTribeMembershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[35]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2254,7 @@ func (x *SyncTribeMembershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncTribeMembershipRequest.ProtoReflect.Descriptor instead.
 func (*SyncTribeMembershipRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SyncTribeMembershipRequest) GetConversationId() uint64 {
@@ -2286,7 +2286,7 @@ type SyncTribeMembershipResponse struct {
 
 func (x *SyncTribeMembershipResponse) Reset() {
 	*x = SyncTribeMembershipResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[36]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2298,7 +2298,7 @@ func (x *SyncTribeMembershipResponse) String() string {
 func (*SyncTribeMembershipResponse) ProtoMessage() {}
 
 func (x *SyncTribeMembershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[36]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2311,7 +2311,7 @@ func (x *SyncTribeMembershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncTribeMembershipResponse.ProtoReflect.Descriptor instead.
 func (*SyncTribeMembershipResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{36}
 }
 
 type CheckTribeLimitsRequest struct {
@@ -2323,7 +2323,7 @@ type CheckTribeLimitsRequest struct {
 
 func (x *CheckTribeLimitsRequest) Reset() {
 	*x = CheckTribeLimitsRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[37]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2335,7 @@ func (x *CheckTribeLimitsRequest) String() string {
 func (*CheckTribeLimitsRequest) ProtoMessage() {}
 
 func (x *CheckTribeLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[37]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2348,7 @@ func (x *CheckTribeLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTribeLimitsRequest.ProtoReflect.Descriptor instead.
 func (*CheckTribeLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CheckTribeLimitsRequest) GetUserId() string {
@@ -2368,7 +2368,7 @@ type CheckTribeLimitsResponse struct {
 
 func (x *CheckTribeLimitsResponse) Reset() {
 	*x = CheckTribeLimitsResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[38]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2380,7 +2380,7 @@ func (x *CheckTribeLimitsResponse) String() string {
 func (*CheckTribeLimitsResponse) ProtoMessage() {}
 
 func (x *CheckTribeLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[38]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2393,7 +2393,7 @@ func (x *CheckTribeLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTribeLimitsResponse.ProtoReflect.Descriptor instead.
 func (*CheckTribeLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CheckTribeLimitsResponse) GetToJoin() bool {
@@ -2419,7 +2419,7 @@ type TribeNameHolderRequest struct {
 
 func (x *TribeNameHolderRequest) Reset() {
 	*x = TribeNameHolderRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[39]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2431,7 @@ func (x *TribeNameHolderRequest) String() string {
 func (*TribeNameHolderRequest) ProtoMessage() {}
 
 func (x *TribeNameHolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[39]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2444,7 @@ func (x *TribeNameHolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeNameHolderRequest.ProtoReflect.Descriptor instead.
 func (*TribeNameHolderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *TribeNameHolderRequest) GetName() string {
@@ -2463,7 +2463,7 @@ type TribeNameHolderResponse struct {
 
 func (x *TribeNameHolderResponse) Reset() {
 	*x = TribeNameHolderResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[40]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2475,7 +2475,7 @@ func (x *TribeNameHolderResponse) String() string {
 func (*TribeNameHolderResponse) ProtoMessage() {}
 
 func (x *TribeNameHolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[40]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2488,7 +2488,7 @@ func (x *TribeNameHolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeNameHolderResponse.ProtoReflect.Descriptor instead.
 func (*TribeNameHolderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *TribeNameHolderResponse) GetConversationId() uint64 {
@@ -2509,7 +2509,7 @@ type ClaimTribeNameRequest struct {
 
 func (x *ClaimTribeNameRequest) Reset() {
 	*x = ClaimTribeNameRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[41]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2521,7 +2521,7 @@ func (x *ClaimTribeNameRequest) String() string {
 func (*ClaimTribeNameRequest) ProtoMessage() {}
 
 func (x *ClaimTribeNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[41]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2534,7 +2534,7 @@ func (x *ClaimTribeNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimTribeNameRequest.ProtoReflect.Descriptor instead.
 func (*ClaimTribeNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ClaimTribeNameRequest) GetConversationId() uint64 {
@@ -2566,7 +2566,7 @@ type ClaimTribeNameResponse struct {
 
 func (x *ClaimTribeNameResponse) Reset() {
 	*x = ClaimTribeNameResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[42]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2578,7 +2578,7 @@ func (x *ClaimTribeNameResponse) String() string {
 func (*ClaimTribeNameResponse) ProtoMessage() {}
 
 func (x *ClaimTribeNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[42]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2591,7 +2591,7 @@ func (x *ClaimTribeNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimTribeNameResponse.ProtoReflect.Descriptor instead.
 func (*ClaimTribeNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{42}
 }
 
 type TribeNameLostRequest struct {
@@ -2603,7 +2603,7 @@ type TribeNameLostRequest struct {
 
 func (x *TribeNameLostRequest) Reset() {
 	*x = TribeNameLostRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[43]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2615,7 +2615,7 @@ func (x *TribeNameLostRequest) String() string {
 func (*TribeNameLostRequest) ProtoMessage() {}
 
 func (x *TribeNameLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[43]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2628,7 +2628,7 @@ func (x *TribeNameLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeNameLostRequest.ProtoReflect.Descriptor instead.
 func (*TribeNameLostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TribeNameLostRequest) GetName() string {
@@ -2646,7 +2646,7 @@ type TribeNameLostResponse struct {
 
 func (x *TribeNameLostResponse) Reset() {
 	*x = TribeNameLostResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[44]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2658,7 +2658,7 @@ func (x *TribeNameLostResponse) String() string {
 func (*TribeNameLostResponse) ProtoMessage() {}
 
 func (x *TribeNameLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[44]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2671,7 +2671,7 @@ func (x *TribeNameLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeNameLostResponse.ProtoReflect.Descriptor instead.
 func (*TribeNameLostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{44}
 }
 
 type NotifyDissolvedRequest struct {
@@ -2683,7 +2683,7 @@ type NotifyDissolvedRequest struct {
 
 func (x *NotifyDissolvedRequest) Reset() {
 	*x = NotifyDissolvedRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2695,7 +2695,7 @@ func (x *NotifyDissolvedRequest) String() string {
 func (*NotifyDissolvedRequest) ProtoMessage() {}
 
 func (x *NotifyDissolvedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2708,7 +2708,7 @@ func (x *NotifyDissolvedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyDissolvedRequest.ProtoReflect.Descriptor instead.
 func (*NotifyDissolvedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *NotifyDissolvedRequest) GetAfter() uint64 {
@@ -2726,7 +2726,7 @@ type NotifyDissolvedResponse struct {
 
 func (x *NotifyDissolvedResponse) Reset() {
 	*x = NotifyDissolvedResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2738,7 +2738,7 @@ func (x *NotifyDissolvedResponse) String() string {
 func (*NotifyDissolvedResponse) ProtoMessage() {}
 
 func (x *NotifyDissolvedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2751,7 +2751,7 @@ func (x *NotifyDissolvedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyDissolvedResponse.ProtoReflect.Descriptor instead.
 func (*NotifyDissolvedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{46}
 }
 
 type TribeGraceEndsRequest struct {
@@ -2762,7 +2762,7 @@ type TribeGraceEndsRequest struct {
 
 func (x *TribeGraceEndsRequest) Reset() {
 	*x = TribeGraceEndsRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[47]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2774,7 +2774,7 @@ func (x *TribeGraceEndsRequest) String() string {
 func (*TribeGraceEndsRequest) ProtoMessage() {}
 
 func (x *TribeGraceEndsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[47]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2787,7 +2787,7 @@ func (x *TribeGraceEndsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGraceEndsRequest.ProtoReflect.Descriptor instead.
 func (*TribeGraceEndsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{47}
 }
 
 type TribeGraceEndsResponse struct {
@@ -2798,7 +2798,7 @@ type TribeGraceEndsResponse struct {
 
 func (x *TribeGraceEndsResponse) Reset() {
 	*x = TribeGraceEndsResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[48]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2810,7 +2810,7 @@ func (x *TribeGraceEndsResponse) String() string {
 func (*TribeGraceEndsResponse) ProtoMessage() {}
 
 func (x *TribeGraceEndsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[48]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2823,7 +2823,7 @@ func (x *TribeGraceEndsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGraceEndsResponse.ProtoReflect.Descriptor instead.
 func (*TribeGraceEndsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{48}
 }
 
 type ExpireTribeRecordsRequest struct {
@@ -2835,7 +2835,7 @@ type ExpireTribeRecordsRequest struct {
 
 func (x *ExpireTribeRecordsRequest) Reset() {
 	*x = ExpireTribeRecordsRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2847,7 +2847,7 @@ func (x *ExpireTribeRecordsRequest) String() string {
 func (*ExpireTribeRecordsRequest) ProtoMessage() {}
 
 func (x *ExpireTribeRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2860,7 +2860,7 @@ func (x *ExpireTribeRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireTribeRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ExpireTribeRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ExpireTribeRecordsRequest) GetMember() uint32 {
@@ -2878,7 +2878,7 @@ type ExpireTribeRecordsResponse struct {
 
 func (x *ExpireTribeRecordsResponse) Reset() {
 	*x = ExpireTribeRecordsResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +2890,7 @@ func (x *ExpireTribeRecordsResponse) String() string {
 func (*ExpireTribeRecordsResponse) ProtoMessage() {}
 
 func (x *ExpireTribeRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +2903,7 @@ func (x *ExpireTribeRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireTribeRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ExpireTribeRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{50}
 }
 
 type MayFetchTribeFileRequest struct {
@@ -2916,7 +2916,7 @@ type MayFetchTribeFileRequest struct {
 
 func (x *MayFetchTribeFileRequest) Reset() {
 	*x = MayFetchTribeFileRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2928,7 +2928,7 @@ func (x *MayFetchTribeFileRequest) String() string {
 func (*MayFetchTribeFileRequest) ProtoMessage() {}
 
 func (x *MayFetchTribeFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2941,7 +2941,7 @@ func (x *MayFetchTribeFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFetchTribeFileRequest.ProtoReflect.Descriptor instead.
 func (*MayFetchTribeFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MayFetchTribeFileRequest) GetConversationId() uint64 {
@@ -2967,7 +2967,7 @@ type MayFetchTribeFileResponse struct {
 
 func (x *MayFetchTribeFileResponse) Reset() {
 	*x = MayFetchTribeFileResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +2979,7 @@ func (x *MayFetchTribeFileResponse) String() string {
 func (*MayFetchTribeFileResponse) ProtoMessage() {}
 
 func (x *MayFetchTribeFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +2992,7 @@ func (x *MayFetchTribeFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFetchTribeFileResponse.ProtoReflect.Descriptor instead.
 func (*MayFetchTribeFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MayFetchTribeFileResponse) GetYes() bool {
@@ -3012,7 +3012,7 @@ type TribeFounded struct {
 
 func (x *TribeFounded) Reset() {
 	*x = TribeFounded{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3024,7 @@ func (x *TribeFounded) String() string {
 func (*TribeFounded) ProtoMessage() {}
 
 func (x *TribeFounded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3037,7 @@ func (x *TribeFounded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeFounded.ProtoReflect.Descriptor instead.
 func (*TribeFounded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TribeFounded) GetName() string {
@@ -3057,7 +3057,7 @@ type TribeChanged struct {
 
 func (x *TribeChanged) Reset() {
 	*x = TribeChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3069,7 +3069,7 @@ func (x *TribeChanged) String() string {
 func (*TribeChanged) ProtoMessage() {}
 
 func (x *TribeChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3082,7 +3082,7 @@ func (x *TribeChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeChanged.ProtoReflect.Descriptor instead.
 func (*TribeChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{54}
 }
 
 // TribeDissolving is sent to members when a dissolved tribe's grace period starts. GroupDissolved follows
@@ -3096,7 +3096,7 @@ type TribeDissolving struct {
 
 func (x *TribeDissolving) Reset() {
 	*x = TribeDissolving{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3108,7 +3108,7 @@ func (x *TribeDissolving) String() string {
 func (*TribeDissolving) ProtoMessage() {}
 
 func (x *TribeDissolving) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3121,7 +3121,7 @@ func (x *TribeDissolving) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeDissolving.ProtoReflect.Descriptor instead.
 func (*TribeDissolving) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *TribeDissolving) GetEndsAt() int64 {
@@ -3140,7 +3140,7 @@ type TribeRestored struct {
 
 func (x *TribeRestored) Reset() {
 	*x = TribeRestored{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3152,7 +3152,7 @@ func (x *TribeRestored) String() string {
 func (*TribeRestored) ProtoMessage() {}
 
 func (x *TribeRestored) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3165,7 +3165,7 @@ func (x *TribeRestored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRestored.ProtoReflect.Descriptor instead.
 func (*TribeRestored) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{56}
 }
 
 // TribeGroupsChanged is sent to members when a group is added to or removed from the tribe.
@@ -3177,7 +3177,7 @@ type TribeGroupsChanged struct {
 
 func (x *TribeGroupsChanged) Reset() {
 	*x = TribeGroupsChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3189,7 +3189,7 @@ func (x *TribeGroupsChanged) String() string {
 func (*TribeGroupsChanged) ProtoMessage() {}
 
 func (x *TribeGroupsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3202,7 +3202,7 @@ func (x *TribeGroupsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroupsChanged.ProtoReflect.Descriptor instead.
 func (*TribeGroupsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{57}
 }
 
 // GroupDetached is sent to a group's members when it is detached from its tribe and becomes invite-only.
@@ -3214,7 +3214,7 @@ type GroupDetached struct {
 
 func (x *GroupDetached) Reset() {
 	*x = GroupDetached{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3226,7 +3226,7 @@ func (x *GroupDetached) String() string {
 func (*GroupDetached) ProtoMessage() {}
 
 func (x *GroupDetached) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3239,7 +3239,7 @@ func (x *GroupDetached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDetached.ProtoReflect.Descriptor instead.
 func (*GroupDetached) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{58}
 }
 
 // A Tribe stores the tribe-specific settings. The name and visibility are stored in Conversation.
@@ -3261,7 +3261,7 @@ type Tribe struct {
 
 func (x *Tribe) Reset() {
 	*x = Tribe{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3273,7 +3273,7 @@ func (x *Tribe) String() string {
 func (*Tribe) ProtoMessage() {}
 
 func (x *Tribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3286,7 +3286,7 @@ func (x *Tribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tribe.ProtoReflect.Descriptor instead.
 func (*Tribe) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Tribe) GetDescription() string {
@@ -3369,7 +3369,7 @@ type TribeCounts struct {
 
 func (x *TribeCounts) Reset() {
 	*x = TribeCounts{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3381,7 +3381,7 @@ func (x *TribeCounts) String() string {
 func (*TribeCounts) ProtoMessage() {}
 
 func (x *TribeCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3394,7 +3394,7 @@ func (x *TribeCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeCounts.ProtoReflect.Descriptor instead.
 func (*TribeCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *TribeCounts) GetRecord() uint64 {
@@ -3414,7 +3414,7 @@ type TribeName struct {
 
 func (x *TribeName) Reset() {
 	*x = TribeName{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3426,7 +3426,7 @@ func (x *TribeName) String() string {
 func (*TribeName) ProtoMessage() {}
 
 func (x *TribeName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3439,7 +3439,7 @@ func (x *TribeName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeName.ProtoReflect.Descriptor instead.
 func (*TribeName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *TribeName) GetConversationId() uint64 {
@@ -3459,7 +3459,7 @@ type OwnTribe struct {
 
 func (x *OwnTribe) Reset() {
 	*x = OwnTribe{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3471,7 +3471,7 @@ func (x *OwnTribe) String() string {
 func (*OwnTribe) ProtoMessage() {}
 
 func (x *OwnTribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3484,7 +3484,7 @@ func (x *OwnTribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnTribe.ProtoReflect.Descriptor instead.
 func (*OwnTribe) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OwnTribe) GetOwner() bool {
@@ -3507,7 +3507,7 @@ type TribeRecord struct {
 
 func (x *TribeRecord) Reset() {
 	*x = TribeRecord{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +3519,7 @@ func (x *TribeRecord) String() string {
 func (*TribeRecord) ProtoMessage() {}
 
 func (x *TribeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +3532,7 @@ func (x *TribeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecord.ProtoReflect.Descriptor instead.
 func (*TribeRecord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *TribeRecord) GetWhat() TribeRecord_What {
@@ -3566,7 +3566,7 @@ type TribeRecordPlace struct {
 
 func (x *TribeRecordPlace) Reset() {
 	*x = TribeRecordPlace{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3578,7 +3578,7 @@ func (x *TribeRecordPlace) String() string {
 func (*TribeRecordPlace) ProtoMessage() {}
 
 func (x *TribeRecordPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3591,7 +3591,7 @@ func (x *TribeRecordPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecordPlace.ProtoReflect.Descriptor instead.
 func (*TribeRecordPlace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *TribeRecordPlace) GetMember() uint32 {
@@ -3611,7 +3611,7 @@ type TribeGroup struct {
 
 func (x *TribeGroup) Reset() {
 	*x = TribeGroup{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3623,7 @@ func (x *TribeGroup) String() string {
 func (*TribeGroup) ProtoMessage() {}
 
 func (x *TribeGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3636,7 @@ func (x *TribeGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroup.ProtoReflect.Descriptor instead.
 func (*TribeGroup) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *TribeGroup) GetBy() uint32 {
@@ -3657,7 +3657,7 @@ type TribeLeaveCount struct {
 
 func (x *TribeLeaveCount) Reset() {
 	*x = TribeLeaveCount{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3669,7 @@ func (x *TribeLeaveCount) String() string {
 func (*TribeLeaveCount) ProtoMessage() {}
 
 func (x *TribeLeaveCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
+	mi := &file_actors_feature_community_tribes_tribes_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3682,7 @@ func (x *TribeLeaveCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeLeaveCount.ProtoReflect.Descriptor instead.
 func (*TribeLeaveCount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_community_tribes_tribes_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *TribeLeaveCount) GetCount() uint64 {
@@ -3692,11 +3692,11 @@ func (x *TribeLeaveCount) GetCount() uint64 {
 	return 0
 }
 
-var File_actors_feature_tribes_tribes_proto protoreflect.FileDescriptor
+var File_actors_feature_community_tribes_tribes_proto protoreflect.FileDescriptor
 
-const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
+const file_actors_feature_community_tribes_tribes_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/tribes/tribes.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xad\x03\n" +
+	",actors/feature/community/tribes/tribes.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xad\x03\n" +
 	"\x12CreateTribeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
@@ -3979,20 +3979,20 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\fMayFetchFile\x12!.kith.v1.MayFetchTribeFileRequest\x1a\".kith.v1.MayFetchTribeFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_tribes_tribes_proto_rawDescOnce sync.Once
-	file_actors_feature_tribes_tribes_proto_rawDescData []byte
+	file_actors_feature_community_tribes_tribes_proto_rawDescOnce sync.Once
+	file_actors_feature_community_tribes_tribes_proto_rawDescData []byte
 )
 
-func file_actors_feature_tribes_tribes_proto_rawDescGZIP() []byte {
-	file_actors_feature_tribes_tribes_proto_rawDescOnce.Do(func() {
-		file_actors_feature_tribes_tribes_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_tribes_tribes_proto_rawDesc), len(file_actors_feature_tribes_tribes_proto_rawDesc)))
+func file_actors_feature_community_tribes_tribes_proto_rawDescGZIP() []byte {
+	file_actors_feature_community_tribes_tribes_proto_rawDescOnce.Do(func() {
+		file_actors_feature_community_tribes_tribes_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_community_tribes_tribes_proto_rawDesc), len(file_actors_feature_community_tribes_tribes_proto_rawDesc)))
 	})
-	return file_actors_feature_tribes_tribes_proto_rawDescData
+	return file_actors_feature_community_tribes_tribes_proto_rawDescData
 }
 
-var file_actors_feature_tribes_tribes_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
-var file_actors_feature_tribes_tribes_proto_goTypes = []any{
+var file_actors_feature_community_tribes_tribes_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_community_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_actors_feature_community_tribes_tribes_proto_goTypes = []any{
 	(TribeRecord_What)(0),               // 0: kith.v1.TribeRecord.What
 	(*CreateTribeRequest)(nil),          // 1: kith.v1.CreateTribeRequest
 	(*CreateTribeResponse)(nil),         // 2: kith.v1.CreateTribeResponse
@@ -4068,7 +4068,7 @@ var file_actors_feature_tribes_tribes_proto_goTypes = []any{
 	(Role)(0),                           // 72: kith.v1.Role
 	(Right_Kind)(0),                     // 73: kith.v1.Right.Kind
 }
-var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
+var file_actors_feature_community_tribes_tribes_proto_depIdxs = []int32{
 	68, // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
 	69, // 1: kith.v1.CreateTribeRequest.join_rule:type_name -> kith.v1.JoinRule
 	70, // 2: kith.v1.CreateTribeRequest.permissions:type_name -> kith.v1.Permissions
@@ -4153,31 +4153,31 @@ var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
 	0,  // [0:27] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_tribes_tribes_proto_init() }
-func file_actors_feature_tribes_tribes_proto_init() {
-	if File_actors_feature_tribes_tribes_proto != nil {
+func init() { file_actors_feature_community_tribes_tribes_proto_init() }
+func file_actors_feature_community_tribes_tribes_proto_init() {
+	if File_actors_feature_community_tribes_tribes_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_tribes_tribes_proto_msgTypes[7].OneofWrappers = []any{}
+	file_actors_feature_community_tribes_tribes_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_tribes_tribes_proto_rawDesc), len(file_actors_feature_tribes_tribes_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_community_tribes_tribes_proto_rawDesc), len(file_actors_feature_community_tribes_tribes_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_tribes_tribes_proto_goTypes,
-		DependencyIndexes: file_actors_feature_tribes_tribes_proto_depIdxs,
-		EnumInfos:         file_actors_feature_tribes_tribes_proto_enumTypes,
-		MessageInfos:      file_actors_feature_tribes_tribes_proto_msgTypes,
+		GoTypes:           file_actors_feature_community_tribes_tribes_proto_goTypes,
+		DependencyIndexes: file_actors_feature_community_tribes_tribes_proto_depIdxs,
+		EnumInfos:         file_actors_feature_community_tribes_tribes_proto_enumTypes,
+		MessageInfos:      file_actors_feature_community_tribes_tribes_proto_msgTypes,
 	}.Build()
-	File_actors_feature_tribes_tribes_proto = out.File
-	file_actors_feature_tribes_tribes_proto_goTypes = nil
-	file_actors_feature_tribes_tribes_proto_depIdxs = nil
+	File_actors_feature_community_tribes_tribes_proto = out.File
+	file_actors_feature_community_tribes_tribes_proto_goTypes = nil
+	file_actors_feature_community_tribes_tribes_proto_depIdxs = nil
 }

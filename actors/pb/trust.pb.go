@@ -1721,7 +1721,7 @@ var File_actors_trust_trust_proto protoreflect.FileDescriptor
 
 const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
-	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a4actors/feature/servicemessages/servicemessages.proto\x1a!actors/feature/rights/holds.proto\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf6\v\n" +
+	"\x18actors/trust/trust.proto\x12\akith.v1\x1a0actors/feature/messaging/messages/messages.proto\x1a?actors/feature/moderation/servicemessages/servicemessages.proto\x1a,actors/feature/moderation/rights/holds.proto\x1a-actors/feature/moderation/rights/rights.proto\x1a+actors/feature/moderation/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf6\v\n" +
 	"\x04Case\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x12.kith.v1.Case.KindR\x04kind\x12)\n" +
@@ -2074,11 +2074,11 @@ func file_actors_trust_trust_proto_init() {
 	if File_actors_trust_trust_proto != nil {
 		return
 	}
-	file_actors_feature_messages_messages_proto_init()
-	file_actors_feature_servicemessages_servicemessages_proto_init()
-	file_actors_feature_rights_holds_proto_init()
-	file_actors_feature_rights_rights_proto_init()
-	file_actors_feature_staff_staff_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
+	file_actors_feature_moderation_servicemessages_servicemessages_proto_init()
+	file_actors_feature_moderation_rights_holds_proto_init()
+	file_actors_feature_moderation_rights_rights_proto_init()
+	file_actors_feature_moderation_staff_staff_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/typing/typing.proto
+// source: actors/feature/messaging/typing/typing.proto
 
 package pb
 
@@ -57,11 +57,11 @@ func (x Activity) String() string {
 }
 
 func (Activity) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_typing_typing_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_messaging_typing_typing_proto_enumTypes[0].Descriptor()
 }
 
 func (Activity) Type() protoreflect.EnumType {
-	return &file_actors_feature_typing_typing_proto_enumTypes[0]
+	return &file_actors_feature_messaging_typing_typing_proto_enumTypes[0]
 }
 
 func (x Activity) Number() protoreflect.EnumNumber {
@@ -70,7 +70,7 @@ func (x Activity) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Activity.Descriptor instead.
 func (Activity) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{0}
 }
 
 type TypeRequest struct {
@@ -84,7 +84,7 @@ type TypeRequest struct {
 
 func (x *TypeRequest) Reset() {
 	*x = TypeRequest{}
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -96,7 +96,7 @@ func (x *TypeRequest) String() string {
 func (*TypeRequest) ProtoMessage() {}
 
 func (x *TypeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[0]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -109,7 +109,7 @@ func (x *TypeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TypeRequest.ProtoReflect.Descriptor instead.
 func (*TypeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *TypeRequest) GetConversationId() uint64 {
@@ -141,7 +141,7 @@ type TypeResponse struct {
 
 func (x *TypeResponse) Reset() {
 	*x = TypeResponse{}
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -153,7 +153,7 @@ func (x *TypeResponse) String() string {
 func (*TypeResponse) ProtoMessage() {}
 
 func (x *TypeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[1]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -166,7 +166,7 @@ func (x *TypeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TypeResponse.ProtoReflect.Descriptor instead.
 func (*TypeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{1}
 }
 
 type BlockedUsersRequest struct {
@@ -177,7 +177,7 @@ type BlockedUsersRequest struct {
 
 func (x *BlockedUsersRequest) Reset() {
 	*x = BlockedUsersRequest{}
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -189,7 +189,7 @@ func (x *BlockedUsersRequest) String() string {
 func (*BlockedUsersRequest) ProtoMessage() {}
 
 func (x *BlockedUsersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[2]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -202,7 +202,7 @@ func (x *BlockedUsersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedUsersRequest.ProtoReflect.Descriptor instead.
 func (*BlockedUsersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{2}
 }
 
 type BlockedUsersResponse struct {
@@ -214,7 +214,7 @@ type BlockedUsersResponse struct {
 
 func (x *BlockedUsersResponse) Reset() {
 	*x = BlockedUsersResponse{}
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -226,7 +226,7 @@ func (x *BlockedUsersResponse) String() string {
 func (*BlockedUsersResponse) ProtoMessage() {}
 
 func (x *BlockedUsersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[3]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -239,7 +239,7 @@ func (x *BlockedUsersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedUsersResponse.ProtoReflect.Descriptor instead.
 func (*BlockedUsersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *BlockedUsersResponse) GetUsers() []uint64 {
@@ -261,7 +261,7 @@ type Typed struct {
 
 func (x *Typed) Reset() {
 	*x = Typed{}
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -273,7 +273,7 @@ func (x *Typed) String() string {
 func (*Typed) ProtoMessage() {}
 
 func (x *Typed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[4]
+	mi := &file_actors_feature_messaging_typing_typing_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -286,7 +286,7 @@ func (x *Typed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typed.ProtoReflect.Descriptor instead.
 func (*Typed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messaging_typing_typing_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Typed) GetActivity() Activity {
@@ -296,11 +296,11 @@ func (x *Typed) GetActivity() Activity {
 	return Activity_ACTIVITY_UNSPECIFIED
 }
 
-var File_actors_feature_typing_typing_proto protoreflect.FileDescriptor
+var File_actors_feature_messaging_typing_typing_proto protoreflect.FileDescriptor
 
-const file_actors_feature_typing_typing_proto_rawDesc = "" +
+const file_actors_feature_messaging_typing_typing_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/typing/typing.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x84\x01\n" +
+	",actors/feature/messaging/typing/typing.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x84\x01\n" +
 	"\vTypeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -322,20 +322,20 @@ const file_actors_feature_typing_typing_proto_rawDesc = "" +
 	"\fBlockedUsers\x12\x1c.kith.v1.BlockedUsersRequest\x1a\x1d.kith.v1.BlockedUsersResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_typing_typing_proto_rawDescOnce sync.Once
-	file_actors_feature_typing_typing_proto_rawDescData []byte
+	file_actors_feature_messaging_typing_typing_proto_rawDescOnce sync.Once
+	file_actors_feature_messaging_typing_typing_proto_rawDescData []byte
 )
 
-func file_actors_feature_typing_typing_proto_rawDescGZIP() []byte {
-	file_actors_feature_typing_typing_proto_rawDescOnce.Do(func() {
-		file_actors_feature_typing_typing_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_typing_typing_proto_rawDesc), len(file_actors_feature_typing_typing_proto_rawDesc)))
+func file_actors_feature_messaging_typing_typing_proto_rawDescGZIP() []byte {
+	file_actors_feature_messaging_typing_typing_proto_rawDescOnce.Do(func() {
+		file_actors_feature_messaging_typing_typing_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_typing_typing_proto_rawDesc), len(file_actors_feature_messaging_typing_typing_proto_rawDesc)))
 	})
-	return file_actors_feature_typing_typing_proto_rawDescData
+	return file_actors_feature_messaging_typing_typing_proto_rawDescData
 }
 
-var file_actors_feature_typing_typing_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_typing_typing_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
-var file_actors_feature_typing_typing_proto_goTypes = []any{
+var file_actors_feature_messaging_typing_typing_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_messaging_typing_typing_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_actors_feature_messaging_typing_typing_proto_goTypes = []any{
 	(Activity)(0),                // 0: kith.v1.Activity
 	(*TypeRequest)(nil),          // 1: kith.v1.TypeRequest
 	(*TypeResponse)(nil),         // 2: kith.v1.TypeResponse
@@ -343,7 +343,7 @@ var file_actors_feature_typing_typing_proto_goTypes = []any{
 	(*BlockedUsersResponse)(nil), // 4: kith.v1.BlockedUsersResponse
 	(*Typed)(nil),                // 5: kith.v1.Typed
 }
-var file_actors_feature_typing_typing_proto_depIdxs = []int32{
+var file_actors_feature_messaging_typing_typing_proto_depIdxs = []int32{
 	0, // 0: kith.v1.TypeRequest.activity:type_name -> kith.v1.Activity
 	0, // 1: kith.v1.Typed.activity:type_name -> kith.v1.Activity
 	1, // 2: kith.v1.Typing.Type:input_type -> kith.v1.TypeRequest
@@ -357,9 +357,9 @@ var file_actors_feature_typing_typing_proto_depIdxs = []int32{
 	0, // [0:2] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_typing_typing_proto_init() }
-func file_actors_feature_typing_typing_proto_init() {
-	if File_actors_feature_typing_typing_proto != nil {
+func init() { file_actors_feature_messaging_typing_typing_proto_init() }
+func file_actors_feature_messaging_typing_typing_proto_init() {
+	if File_actors_feature_messaging_typing_typing_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -367,18 +367,18 @@ func file_actors_feature_typing_typing_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_typing_typing_proto_rawDesc), len(file_actors_feature_typing_typing_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messaging_typing_typing_proto_rawDesc), len(file_actors_feature_messaging_typing_typing_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_typing_typing_proto_goTypes,
-		DependencyIndexes: file_actors_feature_typing_typing_proto_depIdxs,
-		EnumInfos:         file_actors_feature_typing_typing_proto_enumTypes,
-		MessageInfos:      file_actors_feature_typing_typing_proto_msgTypes,
+		GoTypes:           file_actors_feature_messaging_typing_typing_proto_goTypes,
+		DependencyIndexes: file_actors_feature_messaging_typing_typing_proto_depIdxs,
+		EnumInfos:         file_actors_feature_messaging_typing_typing_proto_enumTypes,
+		MessageInfos:      file_actors_feature_messaging_typing_typing_proto_msgTypes,
 	}.Build()
-	File_actors_feature_typing_typing_proto = out.File
-	file_actors_feature_typing_typing_proto_goTypes = nil
-	file_actors_feature_typing_typing_proto_depIdxs = nil
+	File_actors_feature_messaging_typing_typing_proto = out.File
+	file_actors_feature_messaging_typing_typing_proto_goTypes = nil
+	file_actors_feature_messaging_typing_typing_proto_depIdxs = nil
 }

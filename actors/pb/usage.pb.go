@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/usage/usage.proto
+// source: actors/feature/platform/usage/usage.proto
 
 package pb
 
@@ -36,7 +36,7 @@ type TenantUsage struct {
 
 func (x *TenantUsage) Reset() {
 	*x = TenantUsage{}
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -48,7 +48,7 @@ func (x *TenantUsage) String() string {
 func (*TenantUsage) ProtoMessage() {}
 
 func (x *TenantUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -61,7 +61,7 @@ func (x *TenantUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantUsage.ProtoReflect.Descriptor instead.
 func (*TenantUsage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_usage_usage_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_platform_usage_usage_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *TenantUsage) GetPlan() string {
@@ -122,7 +122,7 @@ type TenantUsageDay struct {
 
 func (x *TenantUsageDay) Reset() {
 	*x = TenantUsageDay{}
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -134,7 +134,7 @@ func (x *TenantUsageDay) String() string {
 func (*TenantUsageDay) ProtoMessage() {}
 
 func (x *TenantUsageDay) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -147,7 +147,7 @@ func (x *TenantUsageDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantUsageDay.ProtoReflect.Descriptor instead.
 func (*TenantUsageDay) Descriptor() ([]byte, []int) {
-	return file_actors_feature_usage_usage_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_platform_usage_usage_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *TenantUsageDay) GetDate() string {
@@ -214,7 +214,7 @@ type TenantQuota struct {
 
 func (x *TenantQuota) Reset() {
 	*x = TenantQuota{}
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -226,7 +226,7 @@ func (x *TenantQuota) String() string {
 func (*TenantQuota) ProtoMessage() {}
 
 func (x *TenantQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -239,7 +239,7 @@ func (x *TenantQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantQuota.ProtoReflect.Descriptor instead.
 func (*TenantQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_usage_usage_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_platform_usage_usage_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *TenantQuota) GetName() string {
@@ -281,7 +281,7 @@ type RecordMeteringRequest struct {
 
 func (x *RecordMeteringRequest) Reset() {
 	*x = RecordMeteringRequest{}
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -293,7 +293,7 @@ func (x *RecordMeteringRequest) String() string {
 func (*RecordMeteringRequest) ProtoMessage() {}
 
 func (x *RecordMeteringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -306,7 +306,7 @@ func (x *RecordMeteringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordMeteringRequest.ProtoReflect.Descriptor instead.
 func (*RecordMeteringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_usage_usage_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_platform_usage_usage_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RecordMeteringRequest) GetCounts() *TenantUsageDay {
@@ -340,7 +340,7 @@ type RecordMeteringResponse struct {
 
 func (x *RecordMeteringResponse) Reset() {
 	*x = RecordMeteringResponse{}
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -352,7 +352,7 @@ func (x *RecordMeteringResponse) String() string {
 func (*RecordMeteringResponse) ProtoMessage() {}
 
 func (x *RecordMeteringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -365,7 +365,7 @@ func (x *RecordMeteringResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordMeteringResponse.ProtoReflect.Descriptor instead.
 func (*RecordMeteringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_usage_usage_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_platform_usage_usage_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RecordMeteringResponse) GetMessages() uint64 {
@@ -391,7 +391,7 @@ type MeteringDaysRequest struct {
 
 func (x *MeteringDaysRequest) Reset() {
 	*x = MeteringDaysRequest{}
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -403,7 +403,7 @@ func (x *MeteringDaysRequest) String() string {
 func (*MeteringDaysRequest) ProtoMessage() {}
 
 func (x *MeteringDaysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -416,7 +416,7 @@ func (x *MeteringDaysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeteringDaysRequest.ProtoReflect.Descriptor instead.
 func (*MeteringDaysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_usage_usage_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_platform_usage_usage_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MeteringDaysRequest) GetDays() uint32 {
@@ -436,7 +436,7 @@ type MeteringDaysResponse struct {
 
 func (x *MeteringDaysResponse) Reset() {
 	*x = MeteringDaysResponse{}
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -448,7 +448,7 @@ func (x *MeteringDaysResponse) String() string {
 func (*MeteringDaysResponse) ProtoMessage() {}
 
 func (x *MeteringDaysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -461,7 +461,7 @@ func (x *MeteringDaysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeteringDaysResponse.ProtoReflect.Descriptor instead.
 func (*MeteringDaysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_usage_usage_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_platform_usage_usage_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MeteringDaysResponse) GetDays() []*TenantUsageDay {
@@ -489,7 +489,7 @@ type MeteredDay struct {
 
 func (x *MeteredDay) Reset() {
 	*x = MeteredDay{}
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -501,7 +501,7 @@ func (x *MeteredDay) String() string {
 func (*MeteredDay) ProtoMessage() {}
 
 func (x *MeteredDay) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -514,7 +514,7 @@ func (x *MeteredDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeteredDay.ProtoReflect.Descriptor instead.
 func (*MeteredDay) Descriptor() ([]byte, []int) {
-	return file_actors_feature_usage_usage_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_platform_usage_usage_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MeteredDay) GetTotals() *TenantUsageDay {
@@ -542,7 +542,7 @@ type MeteredDay_Node struct {
 
 func (x *MeteredDay_Node) Reset() {
 	*x = MeteredDay_Node{}
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -554,7 +554,7 @@ func (x *MeteredDay_Node) String() string {
 func (*MeteredDay_Node) ProtoMessage() {}
 
 func (x *MeteredDay_Node) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_usage_usage_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_usage_usage_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -567,7 +567,7 @@ func (x *MeteredDay_Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeteredDay_Node.ProtoReflect.Descriptor instead.
 func (*MeteredDay_Node) Descriptor() ([]byte, []int) {
-	return file_actors_feature_usage_usage_proto_rawDescGZIP(), []int{7, 0}
+	return file_actors_feature_platform_usage_usage_proto_rawDescGZIP(), []int{7, 0}
 }
 
 func (x *MeteredDay_Node) GetName() string {
@@ -591,11 +591,11 @@ func (x *MeteredDay_Node) GetRecordedAt() int64 {
 	return 0
 }
 
-var File_actors_feature_usage_usage_proto protoreflect.FileDescriptor
+var File_actors_feature_platform_usage_usage_proto protoreflect.FileDescriptor
 
-const file_actors_feature_usage_usage_proto_rawDesc = "" +
+const file_actors_feature_platform_usage_usage_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/usage/usage.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xc9\x01\n" +
+	")actors/feature/platform/usage/usage.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xc9\x01\n" +
 	"\vTenantUsage\x12\x12\n" +
 	"\x04plan\x18\x01 \x01(\tR\x04plan\x12\x14\n" +
 	"\x05users\x18\x02 \x01(\x04R\x05users\x12\x16\n" +
@@ -643,19 +643,19 @@ const file_actors_feature_usage_usage_proto_rawDesc = "" +
 	"\x04Days\x12\x1c.kith.v1.MeteringDaysRequest\x1a\x1d.kith.v1.MeteringDaysResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_usage_usage_proto_rawDescOnce sync.Once
-	file_actors_feature_usage_usage_proto_rawDescData []byte
+	file_actors_feature_platform_usage_usage_proto_rawDescOnce sync.Once
+	file_actors_feature_platform_usage_usage_proto_rawDescData []byte
 )
 
-func file_actors_feature_usage_usage_proto_rawDescGZIP() []byte {
-	file_actors_feature_usage_usage_proto_rawDescOnce.Do(func() {
-		file_actors_feature_usage_usage_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_usage_usage_proto_rawDesc), len(file_actors_feature_usage_usage_proto_rawDesc)))
+func file_actors_feature_platform_usage_usage_proto_rawDescGZIP() []byte {
+	file_actors_feature_platform_usage_usage_proto_rawDescOnce.Do(func() {
+		file_actors_feature_platform_usage_usage_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_platform_usage_usage_proto_rawDesc), len(file_actors_feature_platform_usage_usage_proto_rawDesc)))
 	})
-	return file_actors_feature_usage_usage_proto_rawDescData
+	return file_actors_feature_platform_usage_usage_proto_rawDescData
 }
 
-var file_actors_feature_usage_usage_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
-var file_actors_feature_usage_usage_proto_goTypes = []any{
+var file_actors_feature_platform_usage_usage_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_actors_feature_platform_usage_usage_proto_goTypes = []any{
 	(*TenantUsage)(nil),            // 0: kith.v1.TenantUsage
 	(*TenantUsageDay)(nil),         // 1: kith.v1.TenantUsageDay
 	(*TenantQuota)(nil),            // 2: kith.v1.TenantQuota
@@ -666,7 +666,7 @@ var file_actors_feature_usage_usage_proto_goTypes = []any{
 	(*MeteredDay)(nil),             // 7: kith.v1.MeteredDay
 	(*MeteredDay_Node)(nil),        // 8: kith.v1.MeteredDay.Node
 }
-var file_actors_feature_usage_usage_proto_depIdxs = []int32{
+var file_actors_feature_platform_usage_usage_proto_depIdxs = []int32{
 	1, // 0: kith.v1.TenantUsage.days:type_name -> kith.v1.TenantUsageDay
 	2, // 1: kith.v1.TenantUsage.quotas:type_name -> kith.v1.TenantQuota
 	1, // 2: kith.v1.RecordMeteringRequest.counts:type_name -> kith.v1.TenantUsageDay
@@ -684,9 +684,9 @@ var file_actors_feature_usage_usage_proto_depIdxs = []int32{
 	0, // [0:6] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_usage_usage_proto_init() }
-func file_actors_feature_usage_usage_proto_init() {
-	if File_actors_feature_usage_usage_proto != nil {
+func init() { file_actors_feature_platform_usage_usage_proto_init() }
+func file_actors_feature_platform_usage_usage_proto_init() {
+	if File_actors_feature_platform_usage_usage_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -694,17 +694,17 @@ func file_actors_feature_usage_usage_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_usage_usage_proto_rawDesc), len(file_actors_feature_usage_usage_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_platform_usage_usage_proto_rawDesc), len(file_actors_feature_platform_usage_usage_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_usage_usage_proto_goTypes,
-		DependencyIndexes: file_actors_feature_usage_usage_proto_depIdxs,
-		MessageInfos:      file_actors_feature_usage_usage_proto_msgTypes,
+		GoTypes:           file_actors_feature_platform_usage_usage_proto_goTypes,
+		DependencyIndexes: file_actors_feature_platform_usage_usage_proto_depIdxs,
+		MessageInfos:      file_actors_feature_platform_usage_usage_proto_msgTypes,
 	}.Build()
-	File_actors_feature_usage_usage_proto = out.File
-	file_actors_feature_usage_usage_proto_goTypes = nil
-	file_actors_feature_usage_usage_proto_depIdxs = nil
+	File_actors_feature_platform_usage_usage_proto = out.File
+	file_actors_feature_platform_usage_usage_proto_goTypes = nil
+	file_actors_feature_platform_usage_usage_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/vault/vault.proto
+// source: actors/feature/e2ee/vault/vault.proto
 
 package pb
 
@@ -37,7 +37,7 @@ type PutVaultItemRequest struct {
 
 func (x *PutVaultItemRequest) Reset() {
 	*x = PutVaultItemRequest{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[0]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -49,7 +49,7 @@ func (x *PutVaultItemRequest) String() string {
 func (*PutVaultItemRequest) ProtoMessage() {}
 
 func (x *PutVaultItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[0]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -62,7 +62,7 @@ func (x *PutVaultItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutVaultItemRequest.ProtoReflect.Descriptor instead.
 func (*PutVaultItemRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *PutVaultItemRequest) GetRequestId() string {
@@ -116,7 +116,7 @@ type PutVaultItemResponse struct {
 
 func (x *PutVaultItemResponse) Reset() {
 	*x = PutVaultItemResponse{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[1]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -128,7 +128,7 @@ func (x *PutVaultItemResponse) String() string {
 func (*PutVaultItemResponse) ProtoMessage() {}
 
 func (x *PutVaultItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[1]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -141,7 +141,7 @@ func (x *PutVaultItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutVaultItemResponse.ProtoReflect.Descriptor instead.
 func (*PutVaultItemResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *PutVaultItemResponse) GetVersion() uint64 {
@@ -160,7 +160,7 @@ type GetVaultItemRequest struct {
 
 func (x *GetVaultItemRequest) Reset() {
 	*x = GetVaultItemRequest{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[2]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -172,7 +172,7 @@ func (x *GetVaultItemRequest) String() string {
 func (*GetVaultItemRequest) ProtoMessage() {}
 
 func (x *GetVaultItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[2]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -185,7 +185,7 @@ func (x *GetVaultItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetVaultItemRequest.ProtoReflect.Descriptor instead.
 func (*GetVaultItemRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetVaultItemRequest) GetName() string {
@@ -210,7 +210,7 @@ type VaultEntry struct {
 
 func (x *VaultEntry) Reset() {
 	*x = VaultEntry{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[3]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -222,7 +222,7 @@ func (x *VaultEntry) String() string {
 func (*VaultEntry) ProtoMessage() {}
 
 func (x *VaultEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[3]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -235,7 +235,7 @@ func (x *VaultEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VaultEntry.ProtoReflect.Descriptor instead.
 func (*VaultEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *VaultEntry) GetName() string {
@@ -288,7 +288,7 @@ type ListVaultRequest struct {
 
 func (x *ListVaultRequest) Reset() {
 	*x = ListVaultRequest{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[4]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -300,7 +300,7 @@ func (x *ListVaultRequest) String() string {
 func (*ListVaultRequest) ProtoMessage() {}
 
 func (x *ListVaultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[4]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -313,7 +313,7 @@ func (x *ListVaultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVaultRequest.ProtoReflect.Descriptor instead.
 func (*ListVaultRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{4}
 }
 
 type ListVaultResponse struct {
@@ -325,7 +325,7 @@ type ListVaultResponse struct {
 
 func (x *ListVaultResponse) Reset() {
 	*x = ListVaultResponse{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[5]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -337,7 +337,7 @@ func (x *ListVaultResponse) String() string {
 func (*ListVaultResponse) ProtoMessage() {}
 
 func (x *ListVaultResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[5]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -350,7 +350,7 @@ func (x *ListVaultResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVaultResponse.ProtoReflect.Descriptor instead.
 func (*ListVaultResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListVaultResponse) GetItems() []*VaultEntry {
@@ -370,7 +370,7 @@ type DeleteVaultItemRequest struct {
 
 func (x *DeleteVaultItemRequest) Reset() {
 	*x = DeleteVaultItemRequest{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[6]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +382,7 @@ func (x *DeleteVaultItemRequest) String() string {
 func (*DeleteVaultItemRequest) ProtoMessage() {}
 
 func (x *DeleteVaultItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[6]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +395,7 @@ func (x *DeleteVaultItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteVaultItemRequest.ProtoReflect.Descriptor instead.
 func (*DeleteVaultItemRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DeleteVaultItemRequest) GetRequestId() string {
@@ -420,7 +420,7 @@ type DeleteVaultItemResponse struct {
 
 func (x *DeleteVaultItemResponse) Reset() {
 	*x = DeleteVaultItemResponse{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[7]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -432,7 +432,7 @@ func (x *DeleteVaultItemResponse) String() string {
 func (*DeleteVaultItemResponse) ProtoMessage() {}
 
 func (x *DeleteVaultItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[7]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -445,7 +445,7 @@ func (x *DeleteVaultItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteVaultItemResponse.ProtoReflect.Descriptor instead.
 func (*DeleteVaultItemResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{7}
 }
 
 type ExpireVaultItemRequest struct {
@@ -457,7 +457,7 @@ type ExpireVaultItemRequest struct {
 
 func (x *ExpireVaultItemRequest) Reset() {
 	*x = ExpireVaultItemRequest{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[8]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -469,7 +469,7 @@ func (x *ExpireVaultItemRequest) String() string {
 func (*ExpireVaultItemRequest) ProtoMessage() {}
 
 func (x *ExpireVaultItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[8]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -482,7 +482,7 @@ func (x *ExpireVaultItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireVaultItemRequest.ProtoReflect.Descriptor instead.
 func (*ExpireVaultItemRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ExpireVaultItemRequest) GetName() string {
@@ -500,7 +500,7 @@ type ExpireVaultItemResponse struct {
 
 func (x *ExpireVaultItemResponse) Reset() {
 	*x = ExpireVaultItemResponse{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[9]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -512,7 +512,7 @@ func (x *ExpireVaultItemResponse) String() string {
 func (*ExpireVaultItemResponse) ProtoMessage() {}
 
 func (x *ExpireVaultItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[9]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -525,7 +525,7 @@ func (x *ExpireVaultItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireVaultItemResponse.ProtoReflect.Descriptor instead.
 func (*ExpireVaultItemResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{9}
 }
 
 // VaultChanged is sent to a user's devices when an item is stored or deleted.
@@ -537,7 +537,7 @@ type VaultChanged struct {
 
 func (x *VaultChanged) Reset() {
 	*x = VaultChanged{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[10]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -549,7 +549,7 @@ func (x *VaultChanged) String() string {
 func (*VaultChanged) ProtoMessage() {}
 
 func (x *VaultChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[10]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -562,7 +562,7 @@ func (x *VaultChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VaultChanged.ProtoReflect.Descriptor instead.
 func (*VaultChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{10}
 }
 
 // A VaultItem is the stored form of a VaultEntry.
@@ -581,7 +581,7 @@ type VaultItem struct {
 
 func (x *VaultItem) Reset() {
 	*x = VaultItem{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[11]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -593,7 +593,7 @@ func (x *VaultItem) String() string {
 func (*VaultItem) ProtoMessage() {}
 
 func (x *VaultItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[11]
+	mi := &file_actors_feature_e2ee_vault_vault_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -606,7 +606,7 @@ func (x *VaultItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VaultItem.ProtoReflect.Descriptor instead.
 func (*VaultItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *VaultItem) GetVersion() uint64 {
@@ -644,11 +644,11 @@ func (x *VaultItem) GetExpiresAt() int64 {
 	return 0
 }
 
-var File_actors_feature_vault_vault_proto protoreflect.FileDescriptor
+var File_actors_feature_e2ee_vault_vault_proto protoreflect.FileDescriptor
 
-const file_actors_feature_vault_vault_proto_rawDesc = "" +
+const file_actors_feature_e2ee_vault_vault_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/vault/vault.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xb5\x01\n" +
+	"%actors/feature/e2ee/vault/vault.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xb5\x01\n" +
 	"\x13PutVaultItemRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
@@ -706,19 +706,19 @@ const file_actors_feature_vault_vault_proto_rawDesc = "" +
 	"9to store encrypted data for your devices, such as backups\x1a\x96\x01чтобы хранить зашифрованные данные для ваших устройств, например резервные копии\"0用于为你的设备存储备份等加密数据Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_vault_vault_proto_rawDescOnce sync.Once
-	file_actors_feature_vault_vault_proto_rawDescData []byte
+	file_actors_feature_e2ee_vault_vault_proto_rawDescOnce sync.Once
+	file_actors_feature_e2ee_vault_vault_proto_rawDescData []byte
 )
 
-func file_actors_feature_vault_vault_proto_rawDescGZIP() []byte {
-	file_actors_feature_vault_vault_proto_rawDescOnce.Do(func() {
-		file_actors_feature_vault_vault_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_vault_vault_proto_rawDesc), len(file_actors_feature_vault_vault_proto_rawDesc)))
+func file_actors_feature_e2ee_vault_vault_proto_rawDescGZIP() []byte {
+	file_actors_feature_e2ee_vault_vault_proto_rawDescOnce.Do(func() {
+		file_actors_feature_e2ee_vault_vault_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_e2ee_vault_vault_proto_rawDesc), len(file_actors_feature_e2ee_vault_vault_proto_rawDesc)))
 	})
-	return file_actors_feature_vault_vault_proto_rawDescData
+	return file_actors_feature_e2ee_vault_vault_proto_rawDescData
 }
 
-var file_actors_feature_vault_vault_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
-var file_actors_feature_vault_vault_proto_goTypes = []any{
+var file_actors_feature_e2ee_vault_vault_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_actors_feature_e2ee_vault_vault_proto_goTypes = []any{
 	(*PutVaultItemRequest)(nil),     // 0: kith.v1.PutVaultItemRequest
 	(*PutVaultItemResponse)(nil),    // 1: kith.v1.PutVaultItemResponse
 	(*GetVaultItemRequest)(nil),     // 2: kith.v1.GetVaultItemRequest
@@ -732,7 +732,7 @@ var file_actors_feature_vault_vault_proto_goTypes = []any{
 	(*VaultChanged)(nil),            // 10: kith.v1.VaultChanged
 	(*VaultItem)(nil),               // 11: kith.v1.VaultItem
 }
-var file_actors_feature_vault_vault_proto_depIdxs = []int32{
+var file_actors_feature_e2ee_vault_vault_proto_depIdxs = []int32{
 	3, // 0: kith.v1.ListVaultResponse.items:type_name -> kith.v1.VaultEntry
 	0, // 1: kith.v1.Vault.Put:input_type -> kith.v1.PutVaultItemRequest
 	2, // 2: kith.v1.Vault.Get:input_type -> kith.v1.GetVaultItemRequest
@@ -751,9 +751,9 @@ var file_actors_feature_vault_vault_proto_depIdxs = []int32{
 	0, // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_vault_vault_proto_init() }
-func file_actors_feature_vault_vault_proto_init() {
-	if File_actors_feature_vault_vault_proto != nil {
+func init() { file_actors_feature_e2ee_vault_vault_proto_init() }
+func file_actors_feature_e2ee_vault_vault_proto_init() {
+	if File_actors_feature_e2ee_vault_vault_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -761,17 +761,17 @@ func file_actors_feature_vault_vault_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_vault_vault_proto_rawDesc), len(file_actors_feature_vault_vault_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_e2ee_vault_vault_proto_rawDesc), len(file_actors_feature_e2ee_vault_vault_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_vault_vault_proto_goTypes,
-		DependencyIndexes: file_actors_feature_vault_vault_proto_depIdxs,
-		MessageInfos:      file_actors_feature_vault_vault_proto_msgTypes,
+		GoTypes:           file_actors_feature_e2ee_vault_vault_proto_goTypes,
+		DependencyIndexes: file_actors_feature_e2ee_vault_vault_proto_depIdxs,
+		MessageInfos:      file_actors_feature_e2ee_vault_vault_proto_msgTypes,
 	}.Build()
-	File_actors_feature_vault_vault_proto = out.File
-	file_actors_feature_vault_vault_proto_goTypes = nil
-	file_actors_feature_vault_vault_proto_depIdxs = nil
+	File_actors_feature_e2ee_vault_vault_proto = out.File
+	file_actors_feature_e2ee_vault_vault_proto_goTypes = nil
+	file_actors_feature_e2ee_vault_vault_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/webhooks/webhooks.proto
+// source: actors/feature/platform/webhooks/webhooks.proto
 
 package pb
 
@@ -32,7 +32,7 @@ type ShowWebhookRequest struct {
 
 func (x *ShowWebhookRequest) Reset() {
 	*x = ShowWebhookRequest{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -44,7 +44,7 @@ func (x *ShowWebhookRequest) String() string {
 func (*ShowWebhookRequest) ProtoMessage() {}
 
 func (x *ShowWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[0]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -57,7 +57,7 @@ func (x *ShowWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowWebhookRequest.ProtoReflect.Descriptor instead.
 func (*ShowWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ShowWebhookRequest) GetConversationId() uint64 {
@@ -83,7 +83,7 @@ type ShowAccountWebhookRequest struct {
 
 func (x *ShowAccountWebhookRequest) Reset() {
 	*x = ShowAccountWebhookRequest{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -95,7 +95,7 @@ func (x *ShowAccountWebhookRequest) String() string {
 func (*ShowAccountWebhookRequest) ProtoMessage() {}
 
 func (x *ShowAccountWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[1]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -108,7 +108,7 @@ func (x *ShowAccountWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowAccountWebhookRequest.ProtoReflect.Descriptor instead.
 func (*ShowAccountWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ShowAccountWebhookRequest) GetSeq() uint64 {
@@ -127,7 +127,7 @@ type ShowReportWebhookRequest struct {
 
 func (x *ShowReportWebhookRequest) Reset() {
 	*x = ShowReportWebhookRequest{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -139,7 +139,7 @@ func (x *ShowReportWebhookRequest) String() string {
 func (*ShowReportWebhookRequest) ProtoMessage() {}
 
 func (x *ShowReportWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -152,7 +152,7 @@ func (x *ShowReportWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReportWebhookRequest.ProtoReflect.Descriptor instead.
 func (*ShowReportWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ShowReportWebhookRequest) GetSeq() uint64 {
@@ -175,7 +175,7 @@ type ShowWebhookResponse struct {
 
 func (x *ShowWebhookResponse) Reset() {
 	*x = ShowWebhookResponse{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -187,7 +187,7 @@ func (x *ShowWebhookResponse) String() string {
 func (*ShowWebhookResponse) ProtoMessage() {}
 
 func (x *ShowWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -200,7 +200,7 @@ func (x *ShowWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowWebhookResponse.ProtoReflect.Descriptor instead.
 func (*ShowWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ShowWebhookResponse) GetType() string {
@@ -251,7 +251,7 @@ type WebhookSetting struct {
 
 func (x *WebhookSetting) Reset() {
 	*x = WebhookSetting{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -263,7 +263,7 @@ func (x *WebhookSetting) String() string {
 func (*WebhookSetting) ProtoMessage() {}
 
 func (x *WebhookSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -276,7 +276,7 @@ func (x *WebhookSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookSetting.ProtoReflect.Descriptor instead.
 func (*WebhookSetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WebhookSetting) GetType() Conversation_Type {
@@ -320,7 +320,7 @@ type CheckMessageRequest struct {
 
 func (x *CheckMessageRequest) Reset() {
 	*x = CheckMessageRequest{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -332,7 +332,7 @@ func (x *CheckMessageRequest) String() string {
 func (*CheckMessageRequest) ProtoMessage() {}
 
 func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[5]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -345,7 +345,7 @@ func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageRequest.ProtoReflect.Descriptor instead.
 func (*CheckMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CheckMessageRequest) GetConversationId() uint64 {
@@ -396,7 +396,7 @@ type CheckMessageResponse struct {
 
 func (x *CheckMessageResponse) Reset() {
 	*x = CheckMessageResponse{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +408,7 @@ func (x *CheckMessageResponse) String() string {
 func (*CheckMessageResponse) ProtoMessage() {}
 
 func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[6]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +421,7 @@ func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageResponse.ProtoReflect.Descriptor instead.
 func (*CheckMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CheckMessageResponse) GetRefused() bool {
@@ -462,7 +462,7 @@ type CallbackMessage struct {
 
 func (x *CallbackMessage) Reset() {
 	*x = CallbackMessage{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +474,7 @@ func (x *CallbackMessage) String() string {
 func (*CallbackMessage) ProtoMessage() {}
 
 func (x *CallbackMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[7]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,7 +487,7 @@ func (x *CallbackMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallbackMessage.ProtoReflect.Descriptor instead.
 func (*CallbackMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CallbackMessage) GetConversationId() uint64 {
@@ -555,7 +555,7 @@ type PreSendRequest struct {
 
 func (x *PreSendRequest) Reset() {
 	*x = PreSendRequest{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +567,7 @@ func (x *PreSendRequest) String() string {
 func (*PreSendRequest) ProtoMessage() {}
 
 func (x *PreSendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[8]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +580,7 @@ func (x *PreSendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreSendRequest.ProtoReflect.Descriptor instead.
 func (*PreSendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PreSendRequest) GetMessages() []*CallbackMessage {
@@ -604,7 +604,7 @@ type PreSendResponse struct {
 
 func (x *PreSendResponse) Reset() {
 	*x = PreSendResponse{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -616,7 +616,7 @@ func (x *PreSendResponse) String() string {
 func (*PreSendResponse) ProtoMessage() {}
 
 func (x *PreSendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[9]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -629,7 +629,7 @@ func (x *PreSendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreSendResponse.ProtoReflect.Descriptor instead.
 func (*PreSendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PreSendResponse) GetRefused() bool {
@@ -678,7 +678,7 @@ type ShowCallbackRequest struct {
 
 func (x *ShowCallbackRequest) Reset() {
 	*x = ShowCallbackRequest{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -690,7 +690,7 @@ func (x *ShowCallbackRequest) String() string {
 func (*ShowCallbackRequest) ProtoMessage() {}
 
 func (x *ShowCallbackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[10]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,7 +703,7 @@ func (x *ShowCallbackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowCallbackRequest.ProtoReflect.Descriptor instead.
 func (*ShowCallbackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ShowCallbackRequest) GetConversationId() uint64 {
@@ -737,7 +737,7 @@ type ShowCallbackResponse struct {
 
 func (x *ShowCallbackResponse) Reset() {
 	*x = ShowCallbackResponse{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +749,7 @@ func (x *ShowCallbackResponse) String() string {
 func (*ShowCallbackResponse) ProtoMessage() {}
 
 func (x *ShowCallbackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[11]
+	mi := &file_actors_feature_platform_webhooks_webhooks_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +762,7 @@ func (x *ShowCallbackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowCallbackResponse.ProtoReflect.Descriptor instead.
 func (*ShowCallbackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ShowCallbackResponse) GetMessage() *CallbackMessage {
@@ -779,11 +779,11 @@ func (x *ShowCallbackResponse) GetRecipients() []string {
 	return nil
 }
 
-var File_actors_feature_webhooks_webhooks_proto protoreflect.FileDescriptor
+var File_actors_feature_platform_webhooks_webhooks_proto protoreflect.FileDescriptor
 
-const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
+const file_actors_feature_platform_webhooks_webhooks_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/webhooks/webhooks.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"O\n" +
+	"/actors/feature/platform/webhooks/webhooks.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"O\n" +
 	"\x12ShowWebhookRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"-\n" +
@@ -852,19 +852,19 @@ const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"ShowReport\x12!.kith.v1.ShowReportWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_webhooks_webhooks_proto_rawDescOnce sync.Once
-	file_actors_feature_webhooks_webhooks_proto_rawDescData []byte
+	file_actors_feature_platform_webhooks_webhooks_proto_rawDescOnce sync.Once
+	file_actors_feature_platform_webhooks_webhooks_proto_rawDescData []byte
 )
 
-func file_actors_feature_webhooks_webhooks_proto_rawDescGZIP() []byte {
-	file_actors_feature_webhooks_webhooks_proto_rawDescOnce.Do(func() {
-		file_actors_feature_webhooks_webhooks_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_webhooks_webhooks_proto_rawDesc), len(file_actors_feature_webhooks_webhooks_proto_rawDesc)))
+func file_actors_feature_platform_webhooks_webhooks_proto_rawDescGZIP() []byte {
+	file_actors_feature_platform_webhooks_webhooks_proto_rawDescOnce.Do(func() {
+		file_actors_feature_platform_webhooks_webhooks_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_platform_webhooks_webhooks_proto_rawDesc), len(file_actors_feature_platform_webhooks_webhooks_proto_rawDesc)))
 	})
-	return file_actors_feature_webhooks_webhooks_proto_rawDescData
+	return file_actors_feature_platform_webhooks_webhooks_proto_rawDescData
 }
 
-var file_actors_feature_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
-var file_actors_feature_webhooks_webhooks_proto_goTypes = []any{
+var file_actors_feature_platform_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_actors_feature_platform_webhooks_webhooks_proto_goTypes = []any{
 	(*ShowWebhookRequest)(nil),        // 0: kith.v1.ShowWebhookRequest
 	(*ShowAccountWebhookRequest)(nil), // 1: kith.v1.ShowAccountWebhookRequest
 	(*ShowReportWebhookRequest)(nil),  // 2: kith.v1.ShowReportWebhookRequest
@@ -882,7 +882,7 @@ var file_actors_feature_webhooks_webhooks_proto_goTypes = []any{
 	(Readers_Kind)(0),                 // 14: kith.v1.Readers.Kind
 	(*Content)(nil),                   // 15: kith.v1.Content
 }
-var file_actors_feature_webhooks_webhooks_proto_depIdxs = []int32{
+var file_actors_feature_platform_webhooks_webhooks_proto_depIdxs = []int32{
 	12, // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
 	4,  // 1: kith.v1.ShowWebhookResponse.setting:type_name -> kith.v1.WebhookSetting
 	13, // 2: kith.v1.WebhookSetting.type:type_name -> kith.v1.Conversation.Type
@@ -913,30 +913,30 @@ var file_actors_feature_webhooks_webhooks_proto_depIdxs = []int32{
 	0,  // [0:11] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_webhooks_webhooks_proto_init() }
-func file_actors_feature_webhooks_webhooks_proto_init() {
-	if File_actors_feature_webhooks_webhooks_proto != nil {
+func init() { file_actors_feature_platform_webhooks_webhooks_proto_init() }
+func file_actors_feature_platform_webhooks_webhooks_proto_init() {
+	if File_actors_feature_platform_webhooks_webhooks_proto != nil {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_messaging_messages_messages_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_webhooks_webhooks_proto_rawDesc), len(file_actors_feature_webhooks_webhooks_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_platform_webhooks_webhooks_proto_rawDesc), len(file_actors_feature_platform_webhooks_webhooks_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_actors_feature_webhooks_webhooks_proto_goTypes,
-		DependencyIndexes: file_actors_feature_webhooks_webhooks_proto_depIdxs,
-		MessageInfos:      file_actors_feature_webhooks_webhooks_proto_msgTypes,
+		GoTypes:           file_actors_feature_platform_webhooks_webhooks_proto_goTypes,
+		DependencyIndexes: file_actors_feature_platform_webhooks_webhooks_proto_depIdxs,
+		MessageInfos:      file_actors_feature_platform_webhooks_webhooks_proto_msgTypes,
 	}.Build()
-	File_actors_feature_webhooks_webhooks_proto = out.File
-	file_actors_feature_webhooks_webhooks_proto_goTypes = nil
-	file_actors_feature_webhooks_webhooks_proto_depIdxs = nil
+	File_actors_feature_platform_webhooks_webhooks_proto = out.File
+	file_actors_feature_platform_webhooks_webhooks_proto_goTypes = nil
+	file_actors_feature_platform_webhooks_webhooks_proto_depIdxs = nil
 }

@@ -149,7 +149,7 @@ type Key struct {
 	Name      string // in snake case
 	Unit      string // see Setting.Unit
 	About     string // see Setting.About
-	Owner     string // the declaring package, such as "actors/feature/pins"
+	Owner     string // the declaring package, such as "actors/feature/messaging/pins"
 	ServerSet bool   // see Setting.ServerSet
 
 	number                           uint16

@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"kith/actors/feature/audit"
+	"kith/actors/feature/moderation/audit"
 	"kith/gateway/httpapi"
 )
 

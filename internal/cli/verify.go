@@ -13,7 +13,7 @@ import (
 
 	"kith/actors/cluster"
 	"kith/actors/entity"
-	feature "kith/actors/feature/files"
+	feature "kith/actors/feature/messaging/files"
 	"kith/internal/backup"
 	"kith/internal/config"
 	"kith/internal/datadir"

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	_ "kith/actors/feature" // Features declare the keys of policies.
-	"kith/actors/feature/files"
-	"kith/actors/feature/webhooks"
+	"kith/actors/feature/messaging/files"
+	"kith/actors/feature/platform/webhooks"
 	"kith/actors/policy"
 )
 

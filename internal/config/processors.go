@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"kith/actors/feature/payments"
+	"kith/actors/feature/billing/payments"
 	"kith/actors/user"
 	"kith/internal/legal/processors"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/actors/feature/calls"
-	"kith/actors/feature/translations"
+	"kith/actors/feature/automation/translations"
+	"kith/actors/feature/messaging/calls"
 	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/actors/user"

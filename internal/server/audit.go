@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/actors/feature/audit"
+	"kith/actors/feature/moderation/audit"
 	"kith/actors/host"
 	"kith/actors/pb"
 	"kith/actors/policy"

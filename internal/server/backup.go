@@ -14,7 +14,7 @@ import (
 	"time"
 	"unicode"
 
-	feature "kith/actors/feature/files"
+	feature "kith/actors/feature/messaging/files"
 	"kith/gateway/httpapi"
 	"kith/internal/backup"
 	"kith/internal/datadir"

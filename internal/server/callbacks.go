@@ -12,7 +12,7 @@ import (
 
 	"kith/actors/cluster"
 	"kith/actors/entity"
-	"kith/actors/feature/tenants"
+	"kith/actors/feature/platform/tenants"
 	"kith/actors/host"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"

@@ -17,7 +17,7 @@ import (
 
 	"kith/actors/cluster"
 	"kith/actors/entity"
-	feature "kith/actors/feature/files"
+	feature "kith/actors/feature/messaging/files"
 	"kith/actors/host"
 	"kith/actors/policy"
 	"kith/gateway/auth"

@@ -5,7 +5,7 @@ import (
 
 	"kith/actors/cluster"
 	"kith/actors/entity"
-	feature "kith/actors/feature/files"
+	feature "kith/actors/feature/messaging/files"
 	"kith/internal/service/files"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"kith/actors/entity"
-	feature "kith/actors/feature/payments"
+	feature "kith/actors/feature/billing/payments"
 	"kith/actors/host"
 	"kith/gateway/httpapi"
 	"kith/internal/service/payments"

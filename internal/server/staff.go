@@ -3,7 +3,7 @@ package server
 import (
 	"strings"
 
-	"kith/actors/feature/staff"
+	"kith/actors/feature/moderation/staff"
 	"kith/actors/pb"
 	"kith/actors/trust"
 	"kith/gateway/httpapi"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/actors/feature/tenants"
+	"kith/actors/feature/platform/tenants"
 	"kith/actors/pb"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"

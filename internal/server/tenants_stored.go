@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/actors/feature/tenants"
+	"kith/actors/feature/platform/tenants"
 	"kith/actors/pb"
 	"kith/internal/config"
 )

@@ -81,7 +81,7 @@ func handleControl(w http.ResponseWriter, r *http.Request, do func(controlReques
 
 // contract lists the .proto files of the features.
 func (c *controller) contract(controlRequest) (controlResponse, error) {
-	paths, err := filepath.Glob(filepath.Join(repository, "actors/feature/*/*.proto"))
+	paths, err := filepath.Glob(filepath.Join(repository, "actors/feature/*/*/*.proto"))
 	if err != nil {
 		return controlResponse{}, err
 	}

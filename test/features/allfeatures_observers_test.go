@@ -3,7 +3,7 @@ package features_test
 import (
 	"flag"
 	"fmt"
-	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -48,8 +48,8 @@ var onlyFeature = flag.String("feature", "", "check only this feature's \"notice
 func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	if _, err := os.Stat(featureDir + *onlyFeature); err != nil {
-		t.Fatalf("-feature: %v", err)
+	if found, _ := filepath.Glob(featureDir + "*/" + *onlyFeature); *onlyFeature != "" && len(found) == 0 {
+		t.Fatalf("-feature: there is no feature %q", *onlyFeature)
 	}
 	covered := map[string][]string{} // the fields that are in a line, by method
 	quiet := map[string][]string{}   // what somebody finds if ann does nothing

@@ -54,7 +54,7 @@ type seenLine struct {
 }
 
 func readSeen(t *testing.T) (all []seenLine) {
-	files, err := filepath.Glob(featureDir + "*/*.seen")
+	files, err := filepath.Glob(featureDir + "*/*/*.seen")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("there is no .seen file: %v", err)
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/actors/feature/audit"
+	"kith/actors/feature/moderation/audit"
 	"kith/actors/pb"
 	"kith/actors/trust"
 )

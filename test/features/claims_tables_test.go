@@ -39,9 +39,9 @@ func collectExpiringRows(t *testing.T) (rows []expiringRow) {
 		t.Fatal(err)
 	}
 	wanted := tablesWithTTL()
-	delete(wanted, "Log")                               // The soak covers it.
-	delete(wanted, "DeadLetter")                        // The host deletes these rows. See TestSweeper_DeletesExpiredDeadLetters.
-	scripts, _ := filepath.Glob(featureDir + "*/*.txt") // The pattern is valid.
+	delete(wanted, "Log")                                 // The soak covers it.
+	delete(wanted, "DeadLetter")                          // The host deletes these rows. See TestSweeper_DeletesExpiredDeadLetters.
+	scripts, _ := filepath.Glob(featureDir + "*/*/*.txt") // The pattern is valid.
 	for _, name := range scripts {
 		text, err := os.ReadFile(name)
 		if err != nil {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"kith/actors/feature/diagnostics"
+	"kith/actors/feature/identity/diagnostics"
 	"kith/actors/pb"
 )
 

@@ -363,7 +363,7 @@ func TestEncounters_TablesHaveNoOtherReader(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil || len(readers) != 1 || !readers["actors/feature/encounters/"] {
+	if err != nil || len(readers) != 1 || !readers["actors/feature/location/encounters/"] {
 		t.Errorf("the tables are used in %v (%v), want only their feature", readers, err)
 	}
 }

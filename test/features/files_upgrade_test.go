@@ -7,7 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/feature"
-	"kith/actors/feature/files"
+	"kith/actors/feature/messaging/files"
 	"kith/actors/featuretest"
 	"kith/actors/pb"
 	"kith/actors/user"

@@ -21,7 +21,7 @@ import (
 	"kith/actors/pb"
 )
 
-// featureDir contains one folder per feature, with its scripts and its .seen file.
+// featureDir contains one folder per area, and in it one per feature, with its scripts and its .seen file.
 const featureDir = "../../actors/feature/"
 
 func TestMain(m *testing.M) {

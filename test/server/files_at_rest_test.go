@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	feature "kith/actors/feature/files"
+	feature "kith/actors/feature/messaging/files"
 	"kith/actors/pb"
 	"kith/internal/cli"
 	"kith/internal/datadir"

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	feature "kith/actors/feature/files"
+	feature "kith/actors/feature/messaging/files"
 	"kith/internal/datadir"
 	"kith/internal/server"
 	"kith/internal/server/servertest"

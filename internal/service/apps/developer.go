@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	feature "kith/actors/feature/apps"
+	feature "kith/actors/feature/platform/apps"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"

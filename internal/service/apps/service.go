@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
-	feature "kith/actors/feature/apps"
+	feature "kith/actors/feature/platform/apps"
 	"kith/actors/invoke"
 	"kith/actors/limiter"
 	"kith/actors/pb"

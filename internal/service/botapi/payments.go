@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"kith/actors/conversation"
-	"kith/actors/feature/payments"
+	"kith/actors/feature/billing/payments"
 	"kith/actors/pb"
 )
 

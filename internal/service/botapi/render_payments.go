@@ -1,7 +1,7 @@
 package botapi
 
 import (
-	"kith/actors/feature/payments"
+	"kith/actors/feature/billing/payments"
 	"kith/actors/pb"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/actors/feature/files"
+	"kith/actors/feature/messaging/files"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 )

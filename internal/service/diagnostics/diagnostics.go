@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
-	feature "kith/actors/feature/diagnostics"
+	feature "kith/actors/feature/identity/diagnostics"
 	"kith/actors/invoke"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"

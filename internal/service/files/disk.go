@@ -6,7 +6,7 @@ import (
 	"syscall"
 
 	"kith/actors/entity"
-	feature "kith/actors/feature/files"
+	feature "kith/actors/feature/messaging/files"
 	"kith/actors/limiter"
 	"kith/actors/pb"
 )

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
-	"kith/actors/feature/payments"
+	"kith/actors/feature/billing/payments"
 	"kith/actors/invoke"
 	"kith/actors/limiter"
 	"kith/actors/pb"

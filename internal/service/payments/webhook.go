@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"kith/actors/entity"
-	"kith/actors/feature/payments"
+	"kith/actors/feature/billing/payments"
 	"kith/actors/pb"
 	"kith/actors/user"
 	"kith/gateway/httpapi"

@@ -1,5 +1,5 @@
 // Package push delivers notifications through Web Push, FCM, APNs or a tenant's webhook. Package
-// actors/feature/push decides which devices to notify.
+// actors/feature/messaging/push decides which devices to notify.
 //
 // A [Worker] consumes the journal. It batches a conversation's events for a few seconds, then runs a
 // round, which enqueues notifications on the entity of each member with a push token (rounds.go). The

@@ -250,7 +250,7 @@ func TestTranslations_AreComplete(t *testing.T) {
 	t.Parallel()
 	phrase := regexp.MustCompile(`(?:return|return "",|Message +=|phrase:) "([A-Z][^"]+)"`)
 	for _, file := range []string{"calls.go", "compose.go", "conversations.go", "security.go"} {
-		source, err := os.ReadFile("../../../actors/feature/push/" + file)
+		source, err := os.ReadFile("../../../actors/feature/messaging/push/" + file)
 		must(t, err)
 		all := phrase.FindAllStringSubmatch(string(source), -1)
 		if len(all) == 0 {

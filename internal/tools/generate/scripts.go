@@ -11,7 +11,7 @@ import (
 // readScripts returns each method's effects as recorded in a server's test scripts. An empty server means
 // Kith itself. See package sim for the script format.
 func readScripts(root, server string) (map[string]effects, error) {
-	pattern := "actors/feature/*/*.txt"
+	pattern := "actors/feature/*/*/*.txt"
 	if server != "" {
 		pattern = server + "/*/*.txt"
 	}

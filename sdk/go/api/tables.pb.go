@@ -60,223 +60,6 @@ var MessagesHistory = Method[HistoryRequest, HistoryResponse]{MethodInfo{Name: "
 // HTTP only. Requires a server key.
 var MessagesExport = Method[ExportMessagesRequest, ExportMessagesResponse]{MethodInfo{Name: "Messages.Export", HTTPOnly: true, Query: true, ServerKey: true}}
 
-// AccessoriesPair adds an accessory to the caller's account and returns its ID. It is idempotent: pairing the same
-// fingerprint again returns the existing ID. It fails with `too_many_accessories` at the limit set by
-// the policy key `accessories`.
-var AccessoriesPair = Method[PairAccessoryRequest, PairAccessoryResponse]{MethodInfo{Name: "Accessories.Pair"}}
-
-// AccessoriesRename changes the name of one of the caller's accessories. It fails with `accessory_not_found` if the
-// ID is unknown.
-var AccessoriesRename = Method[RenameAccessoryRequest, RenameAccessoryResponse]{MethodInfo{Name: "Accessories.Rename"}}
-
-// AccessoriesUnpair deletes one of the caller's accessories, including its fingerprint. The name remains in the
-// change log. Unpairing an unknown ID has no effect.
-var AccessoriesUnpair = Method[UnpairAccessoryRequest, UnpairAccessoryResponse]{MethodInfo{Name: "Accessories.Unpair"}}
-
-// AccessoriesList returns the caller's accessories and the last 100 changes to them. Log entries expire after
-// `accessory_log_ttl`.
-var AccessoriesList = Method[ListAccessoriesRequest, ListAccessoriesResponse]{MethodInfo{Name: "Accessories.List", Query: true}}
-
-// AccountsExport requests an export of the caller's data and notifies all their devices. The download becomes
-// available after `export_delay` and stays available for `export_window`. If an export is already
-// pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the
-// previous one fails with `export_requested_recently`.
-var AccountsExport = Method[ExportRequest, ExportResponse]{MethodInfo{Name: "Accounts.Export", Always: true}}
-
-// AccountsGetExport returns the status of the caller's data export.
-var AccountsGetExport = Method[GetExportRequest, GetExportResponse]{MethodInfo{Name: "Accounts.GetExport", Always: true, Query: true}}
-
-// AccountsStopExport cancels the caller's data export, if there is one. A download in progress is aborted, and
-// its file cannot be opened. A new device that is not yet trusted may also call it, because it may be
-// the owner's only device.
-var AccountsStopExport = Method[StopExportRequest, StopExportResponse]{MethodInfo{Name: "Accounts.StopExport", Always: true}}
-
-// AccountsDelete permanently deletes the caller's account. If `account_delete_delay` is set, the account is
-// locked for that period first, and CancelDelete can restore it until the period ends.
-var AccountsDelete = Method[DeleteAccountRequest, DeleteAccountResponse]{MethodInfo{Name: "Accounts.Delete", Always: true}}
-
-// AccountsDeletionPolicy returns whether Delete also deletes the caller's messages, and how long the deletion
-// can be canceled. Evidence in open staff cases and copies under a legal hold outlive the account. The
-// response does not reveal whether any exist, so clients should always mention both exceptions.
-var AccountsDeletionPolicy = Method[DeletionPolicyRequest, DeletionPolicyResponse]{MethodInfo{Name: "Accounts.DeletionPolicy", Always: true, Query: true}}
-
-// AccountsCancelDelete cancels the scheduled deletion of the caller's account.
-var AccountsCancelDelete = Method[CancelAccountDeletionRequest, CancelAccountDeletionResponse]{MethodInfo{Name: "Accounts.CancelDelete", Always: true}}
-
-// AccountsGet returns when the caller's account was created, and its inactivity limit.
-var AccountsGet = Method[GetAccountRequest, GetAccountResponse]{MethodInfo{Name: "Accounts.Get", Always: true, Query: true}}
-
-// AccountsSetIdleDays sets how many days the caller's account may be inactive before it is deleted
-// automatically. AccountIdle warns the user 30, 7 and 1 days in advance.
-var AccountsSetIdleDays = Method[SetIdleDaysRequest, SetIdleDaysResponse]{MethodInfo{Name: "Accounts.SetIdleDays", Always: true}}
-
-// AgesDeclare sets the caller's age band from their birth date. If the caller is too young, the call
-// succeeds and returns `refused_until`. Once the band is set, a date in a different band fails with
-// `birth_date_already_set`; only staff, Correct or a token's `birthdate` claim can change it.
-var AgesDeclare = Method[DeclareAgeRequest, DeclareAgeResponse]{MethodInfo{Name: "Ages.Declare", Always: true}}
-
-// AgesGet returns the caller's age band, any age restrictions on their account, and the tenant's age
-// settings.
-var AgesGet = Method[GetAgeRequest, GetAgeResponse]{MethodInfo{Name: "Ages.Get", Always: true, Query: true}}
-
-// AgesReport reports a user's age as false, like Reports.Send with the reason FALSE_AGE. After 20 calls in a
-// day, it fails with `too_many_age_reports`.
-var AgesReport = Method[ReportAgeRequest, ReportAgeResponse]{MethodInfo{Name: "Ages.Report"}}
-
-// AgesReview returns the age band of the user that an open case is about. The caller must be a moderator or
-// privacy staff, and must have claimed the case.
-var AgesReview = Method[ReviewAgeRequest, ReviewAgeResponse]{MethodInfo{Name: "Ages.Review", Query: true}}
-
-// AgesCorrect sets a user's age from a verified birth date. It requires a server key. Afterward, the
-// `birthdate` claim in the user's tokens is ignored.
-//
-// If the user is too young, the call fails with `underage_erase_required` unless `erase` is set. With
-// `erase`, the account is deleted immediately and permanently.
-//
-// HTTP only. Requires a server key.
-var AgesCorrect = Method[CorrectAgeRequest, CorrectAgeResponse]{MethodInfo{Name: "Ages.Correct", HTTPOnly: true, ServerKey: true}}
-
-// AlbumsCreate publishes an empty album. It requires the SEND and ADD_TO_ALBUMS rights.
-var AlbumsCreate = Method[CreateAlbumRequest, CreateAlbumResponse]{MethodInfo{Name: "Albums.Create"}}
-
-// AlbumsChange updates an album's title, cover or sharing setting. Only the album's creator can call it; other
-// users get `not_album_creator`.
-var AlbumsChange = Method[ChangeAlbumRequest, ChangeAlbumResponse]{MethodInfo{Name: "Albums.Change"}}
-
-// AlbumsList returns the albums in a tribe or on a page that the caller can read, newest first.
-var AlbumsList = Method[ListAlbumsRequest, ListAlbumsResponse]{MethodInfo{Name: "Albums.List", Query: true}}
-
-// AlbumsGet returns an album. It fails with `album_not_found` if the album does not exist or the caller cannot
-// read it.
-var AlbumsGet = Method[GetAlbumRequest, GetAlbumResponse]{MethodInfo{Name: "Albums.Get", Query: true}}
-
-// AlbumsItems returns the album items that are visible to the caller, oldest first.
-var AlbumsItems = Method[AlbumItemsRequest, AlbumItemsResponse]{MethodInfo{Name: "Albums.Items", Query: true}}
-
-// AlbumsAdd adds images and videos that the caller has uploaded to an album. It requires the ADD_TO_ALBUMS
-// right, and the album must be shared or created by the caller. Once an album contains items from other
-// users, its audience cannot be widened.
-//
-// An album holds up to 500 items (`album_full`), and each user other than its creator can add up to 100.
-// A file cannot be added again if another user removed it, or if it was removed after a removal request
-// (`album_file_banned`).
-var AlbumsAdd = Method[AddToAlbumRequest, AddToAlbumResponse]{MethodInfo{Name: "Albums.Add"}}
-
-// AlbumsCaption sets or clears an item's caption. Only the item's uploader can call it.
-var AlbumsCaption = Method[CaptionAlbumItemRequest, CaptionAlbumItemResponse]{MethodInfo{Name: "Albums.Caption"}}
-
-// AlbumsRemove deletes an item from an album. The album's creator and moderators can remove any item.
-// Uploaders can remove their own items, even after leaving.
-var AlbumsRemove = Method[RemoveAlbumItemRequest, RemoveAlbumItemResponse]{MethodInfo{Name: "Albums.Remove"}}
-
-// PremiumGet returns the tenant's offer and the caller's status.
-var PremiumGet = Method[GetPremiumRequest, GetPremiumResponse]{MethodInfo{Name: "Premium.Get", Always: true, Query: true}}
-
-// PremiumSubscribe returns the URL of the provider's checkout page. It returns the same URL until that page is
-// paid or expires. It fails with `premium_already_active` if the caller has premium.
-//
-// HTTP only.
-var PremiumSubscribe = Method[SubscribePremiumRequest, SubscribePremiumResponse]{MethodInfo{Name: "Premium.Subscribe", HTTPOnly: true}}
-
-// PremiumSetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the
-// end of the paid period.
-//
-// HTTP only.
-var PremiumSetRenewal = Method[SetPremiumRenewalRequest, SetPremiumRenewalResponse]{MethodInfo{Name: "Premium.SetRenewal", Always: true, HTTPOnly: true}}
-
-// PremiumRefresh fetches the caller's subscription from the provider. Call it after checkout, because the
-// provider's webhook can be late.
-//
-// HTTP only.
-var PremiumRefresh = Method[RefreshPremiumRequest, RefreshPremiumResponse]{MethodInfo{Name: "Premium.Refresh", HTTPOnly: true}}
-
-// PremiumGrant gives a user premium, for example after a purchase in an app store. It replaces the previous
-// grant, and does not affect a subscription. It requires a server key with the `users` scope.
-//
-// HTTP only. Requires a server key.
-var PremiumGrant = Method[GrantPremiumRequest, GrantPremiumResponse]{MethodInfo{Name: "Premium.Grant", HTTPOnly: true, ServerKey: true}}
-
-// DevelopersSet replaces the caller's contact details. Other developers cannot see them.
-var DevelopersSet = Method[SetDeveloperRequest, SetDeveloperResponse]{MethodInfo{Name: "Developers.Set", Always: true}}
-
-// AppsList returns the caller's contact details and apps, and the plans on offer.
-//
-// HTTP only.
-var AppsList = Method[ListAppsRequest, ListAppsResponse]{MethodInfo{Name: "Apps.List", Always: true, HTTPOnly: true, Query: true}}
-
-// AppsCreate creates an app on the default plan, and returns its client secret. Call Developers.Set first.
-//
-// HTTP only.
-var AppsCreate = Method[CreateAppRequest, CreateAppResponse]{MethodInfo{Name: "Apps.Create", HTTPOnly: true}}
-
-// AppsGet returns an app with its settings and its valid client secrets.
-//
-// HTTP only.
-var AppsGet = Method[GetAppRequest, GetAppResponse]{MethodInfo{Name: "Apps.Get", Always: true, HTTPOnly: true, Query: true}}
-
-// AppsSet changes the settings that Get lists. If any setting is invalid, nothing changes.
-//
-// HTTP only.
-var AppsSet = Method[SetAppRequest, SetAppResponse]{MethodInfo{Name: "Apps.Set", HTTPOnly: true}}
-
-// AppsRotateSecret returns a new client secret, and revokes the earlier ones after a grace period.
-//
-// HTTP only.
-var AppsRotateSecret = Method[RotateAppSecretRequest, RotateAppSecretResponse]{MethodInfo{Name: "Apps.RotateSecret", HTTPOnly: true}}
-
-// AppsUsage returns an app's quotas and its daily usage.
-//
-// HTTP only.
-var AppsUsage = Method[AppUsageRequest, AppUsageResponse]{MethodInfo{Name: "Apps.Usage", HTTPOnly: true, Query: true}}
-
-// AppsLink returns a link that opens the web client as an existing user of the app, for one hour.
-//
-// HTTP only.
-var AppsLink = Method[AppLinkRequest, AppLinkResponse]{MethodInfo{Name: "Apps.Link", HTTPOnly: true}}
-
-// AppsDelete permanently deletes an app with all its data, and ends its subscription without a refund.
-//
-// HTTP only.
-var AppsDelete = Method[DeleteAppRequest, DeleteAppResponse]{MethodInfo{Name: "Apps.Delete", Always: true, HTTPOnly: true}}
-
-// AppsCallbacks returns an app's callback rules and their recent deliveries.
-//
-// HTTP only.
-var AppsCallbacks = Method[AppCallbacksRequest, AppCallbacksResponse]{MethodInfo{Name: "Apps.Callbacks", HTTPOnly: true, Query: true}}
-
-// AppsAddCallback adds a callback rule, and returns its secret. The URL must be a public HTTPS address.
-//
-// HTTP only.
-var AppsAddCallback = Method[AddAppCallbackRequest, AddAppCallbackResponse]{MethodInfo{Name: "Apps.AddCallback", HTTPOnly: true}}
-
-// AppsRemoveCallback removes a callback rule.
-//
-// HTTP only.
-var AppsRemoveCallback = Method[RemoveAppCallbackRequest, RemoveAppCallbackResponse]{MethodInfo{Name: "Apps.RemoveCallback", HTTPOnly: true}}
-
-// AppsReplayCallbacks retries an app's failed post-send callbacks now.
-//
-// HTTP only.
-var AppsReplayCallbacks = Method[ReplayAppCallbacksRequest, ReplayAppCallbacksResponse]{MethodInfo{Name: "Apps.ReplayCallbacks", HTTPOnly: true}}
-
-// AppsSubscribe returns the URL of the provider's checkout page for a paid plan. It fails with
-// `app_already_subscribed` until the app's current subscription has ended.
-//
-// HTTP only.
-var AppsSubscribe = Method[SubscribeAppRequest, SubscribeAppResponse]{MethodInfo{Name: "Apps.Subscribe", HTTPOnly: true}}
-
-// AppsSetRenewal cancels or resumes an app's subscription. After a cancellation, the app returns to the
-// default plan at the end of the paid period.
-//
-// HTTP only.
-var AppsSetRenewal = Method[SetAppRenewalRequest, SetAppRenewalResponse]{MethodInfo{Name: "Apps.SetRenewal", Always: true, HTTPOnly: true}}
-
-// AppsRefresh fetches an app's subscription from the provider. Call it after checkout, because the provider's
-// webhook can be late.
-//
-// HTTP only.
-var AppsRefresh = Method[RefreshAppRequest, RefreshAppResponse]{MethodInfo{Name: "Apps.Refresh", HTTPOnly: true}}
-
 // AssistantsList returns the available assistants and the caller's remaining quota of questions
 // (`assistant_questions_per_day`).
 var AssistantsList = Method[ListAssistantsRequest, ListAssistantsResponse]{MethodInfo{Name: "Assistants.List", Query: true}}
@@ -326,110 +109,6 @@ var AssistantsUsage = Method[ListUsageRequest, ListUsageResponse]{MethodInfo{Nam
 //
 // HTTP only. Requires a server key.
 var AssistantsAudit = Method[AuditUsageRequest, ListUsageResponse]{MethodInfo{Name: "Assistants.Audit", HTTPOnly: true, ServerKey: true}}
-
-// StaffRoles returns the roles that the caller can use. A server key that acts as a user has none.
-var StaffRoles = Method[StaffRolesRequest, StaffRolesResponse]{MethodInfo{Name: "Staff.Roles", Query: true}}
-
-// StaffList returns all members of staff, sorted by user ID. It requires the ADMIN role.
-var StaffList = Method[ListStaffRequest, ListStaffResponse]{MethodInfo{Name: "Staff.List", Query: true}}
-
-// StaffSet replaces another user's roles, shortly after it returns. It requires the ADMIN role.
-var StaffSet = Method[SetStaffRolesRequest, SetStaffRolesResponse]{MethodInfo{Name: "Staff.Set"}}
-
-// StaffGrant replaces a user's roles with a server key. The user need not have signed in yet.
-//
-// HTTP only. Requires a server key.
-var StaffGrant = Method[GrantStaffRolesRequest, GrantStaffRolesResponse]{MethodInfo{Name: "Staff.Grant", HTTPOnly: true, ServerKey: true}}
-
-// AuditList returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries
-// about the caller. With a filter, a page can be empty and still have a cursor.
-var AuditList = Method[ListAuditRequest, ListAuditResponse]{MethodInfo{Name: "Audit.List", Query: true}}
-
-// AuditMine returns the latest actions that concern the caller, newest first. It omits open cases and
-// confidential orders, and does not identify the member of staff.
-var AuditMine = Method[MyAuditRequest, MyAuditResponse]{MethodInfo{Name: "Audit.Mine", Always: true, Query: true}}
-
-// AuditCheckpoint returns a signed hash of the whole log. Store it outside the server, and pass it to
-// `kith audit verify` later. It requires the AUDITOR role or a server key.
-var AuditCheckpoint = Method[AuditCheckpointRequest, AuditCheckpointResponse]{MethodInfo{Name: "Audit.Checkpoint", Query: true}}
-
-// ServiceMessagesSend starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
-// need a second approver, so they are sent with Cases.Decide instead.
-var ServiceMessagesSend = Method[SendServiceMessageRequest, SendServiceMessageResponse]{MethodInfo{Name: "ServiceMessages.Send"}}
-
-// ServiceMessagesGet returns a service message or a dry run, with its progress.
-var ServiceMessagesGet = Method[GetServiceMessageRequest, GetServiceMessageResponse]{MethodInfo{Name: "ServiceMessages.Get", Query: true}}
-
-// ServiceMessagesList returns service messages, newest first. It omits dry runs, so a page can be short.
-var ServiceMessagesList = Method[ListServiceMessagesRequest, ListServiceMessagesResponse]{MethodInfo{Name: "ServiceMessages.List", Query: true}}
-
-// ServiceMessagesCancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled.
-var ServiceMessagesCancel = Method[CancelServiceMessageRequest, CancelServiceMessageResponse]{MethodInfo{Name: "ServiceMessages.Cancel"}}
-
-// ServiceMessagesGetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead.
-var ServiceMessagesGetSettings = Method[GetServiceSettingsRequest, GetServiceSettingsResponse]{MethodInfo{Name: "ServiceMessages.GetSettings", Always: true, Query: true}}
-
-// ServiceMessagesSetSettings opts the caller out of surveys, or back in.
-var ServiceMessagesSetSettings = Method[SetServiceSettingsRequest, SetServiceSettingsResponse]{MethodInfo{Name: "ServiceMessages.SetSettings", Always: true}}
-
-// ServiceMessagesSecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
-// it is available to suspended users.
-var ServiceMessagesSecurityNotices = Method[SecurityNoticesRequest, SecurityNoticesResponse]{MethodInfo{Name: "ServiceMessages.SecurityNotices", Always: true, Query: true}}
-
-// DataRightsGetRestriction returns whether the processing of the caller's data is restricted at their request.
-var DataRightsGetRestriction = Method[GetProcessingRestrictionRequest, GetProcessingRestrictionResponse]{MethodInfo{Name: "DataRights.GetRestriction", Always: true, Query: true}}
-
-// DataRightsEndRestriction ends the restriction, if there is one. It does not restore the withdrawn consents.
-var DataRightsEndRestriction = Method[EndProcessingRestrictionRequest, EndProcessingRestrictionResponse]{MethodInfo{Name: "DataRights.EndRestriction", Always: true}}
-
-// UsersCreate creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
-// returns `created` as false.
-//
-// HTTP only. Requires a server key.
-var UsersCreate = Method[CreateUserRequest, CreateUserResponse]{MethodInfo{Name: "Users.Create", HTTPOnly: true, ServerKey: true}}
-
-// UsersList returns a page of the tenant's users, oldest first. It omits bots and the user `admin`.
-// A new item appears a moment after its creation.
-//
-// HTTP only. Requires a server key.
-var UsersList = Method[ListUsersRequest, ListUsersResponse]{MethodInfo{Name: "Users.List", HTTPOnly: true, Query: true, ServerKey: true}}
-
-// UsersGet returns a user's name, creation time, online status, suspension and metadata. It fails with
-// `user_not_found` if the user does not exist.
-//
-// HTTP only. Requires a server key.
-var UsersGet = Method[GetUserRequest, GetUserResponse]{MethodInfo{Name: "Users.Get", HTTPOnly: true, Query: true, ServerKey: true}}
-
-// UsersSuspend disconnects a user and blocks their access until Reinstate is called. A suspended user can
-// still appeal, contact support, export their data and delete their account.
-//
-// HTTP only. Requires a server key.
-var UsersSuspend = Method[SuspendUserRequest, SuspendUserResponse]{MethodInfo{Name: "Users.Suspend", HTTPOnly: true, ServerKey: true}}
-
-// UsersReinstate lifts all of a user's suspensions. It does nothing if the user is not suspended.
-//
-// HTTP only. Requires a server key.
-var UsersReinstate = Method[ReinstateUserRequest, ReinstateUserResponse]{MethodInfo{Name: "Users.Reinstate", HTTPOnly: true, ServerKey: true}}
-
-// UsersToken issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`.
-// With Kith's accounts, if the user has no credentials, the token's holder can add the first one, so the
-// token can serve as an invitation or restore access. Revoking the server key does not invalidate the
-// token; use Devices.SignOut for that.
-//
-// HTTP only. Requires a server key.
-var UsersToken = Method[UserTokenRequest, UserTokenResponse]{MethodInfo{Name: "Users.Token", HTTPOnly: true, ServerKey: true}}
-
-// UsersSetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike
-// Credentials.SetPassword, it does not check the password's strength.
-//
-// HTTP only. Requires a server key.
-var UsersSetPassword = Method[SetUserPasswordRequest, SetUserPasswordResponse]{MethodInfo{Name: "Users.SetPassword", HTTPOnly: true, ServerKey: true}}
-
-// UsersSetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total
-// 2 KiB. Other users cannot read them.
-//
-// HTTP only. Requires a server key.
-var UsersSetMetadata = Method[SetUserMetadataRequest, SetUserMetadataResponse]{MethodInfo{Name: "Users.SetMetadata", HTTPOnly: true, ServerKey: true}}
 
 // PollsCreate sends a poll or quiz as a new message. The caller needs the SEND and SEND_POLLS rights. An
 // anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
@@ -489,107 +168,141 @@ var BotTokensCreateBot = Method[CreateBotRequest, CreateBotResponse]{MethodInfo{
 // HTTP only.
 var BotTokensRotate = Method[RotateBotTokenRequest, RotateBotTokenResponse]{MethodInfo{Name: "BotTokens.Rotate", HTTPOnly: true}}
 
-// FavouritesSet adds a post to the caller's favorites, moves it to another folder, or removes it. It fails with
-// `too_many_favorites` if the caller already has 500.
-var FavouritesSet = Method[SetFavouriteRequest, SetFavouriteResponse]{MethodInfo{Name: "Favourites.Set"}}
+// InlineAllow records the caller's consent to send queries to a bot. First warn the user that the bot receives
+// what they type. A user can allow 100 bots; beyond that, the oldest consent is revoked.
+var InlineAllow = Method[AllowInlineBotRequest, AllowInlineBotResponse]{MethodInfo{Name: "Inline.Allow"}}
 
-// FavouritesList returns all of the caller's favorites, newest first.
-var FavouritesList = Method[ListFavouritesRequest, ListFavouritesResponse]{MethodInfo{Name: "Favourites.List", Query: true}}
+// InlineRevoke withdraws the caller's consent for a bot, and deletes the bot's rating.
+var InlineRevoke = Method[RevokeInlineBotRequest, RevokeInlineBotResponse]{MethodInfo{Name: "Inline.Revoke"}}
 
-// BrowsingRecordMethod adds a post or tribe to the caller's history, unless the history is paused. The 300 most recent
-// entries are kept, and each expires after `browsing_ttl`.
-var BrowsingRecordMethod = Method[RecordBrowsingRequest, RecordBrowsingResponse]{MethodInfo{Name: "Browsing.Record"}}
+// InlineList returns the bots that the caller has allowed, and the ones to suggest when a message starts with "@".
+var InlineList = Method[ListInlineBotsRequest, ListInlineBotsResponse]{MethodInfo{Name: "Inline.List", Query: true}}
 
-// BrowsingList returns the caller's entire history, most recently viewed first.
-var BrowsingList = Method[ListBrowsedRequest, ListBrowsedResponse]{MethodInfo{Name: "Browsing.List", Query: true}}
-
-// BrowsingPause pauses or resumes the caller's history. Existing entries are kept.
-var BrowsingPause = Method[PauseBrowsingRequest, PauseBrowsingResponse]{MethodInfo{Name: "Browsing.Pause"}}
-
-// BrowsingDelete removes one entry from the caller's history, or clears the history.
-var BrowsingDelete = Method[DeleteBrowsedRequest, DeleteBrowsedResponse]{MethodInfo{Name: "Browsing.Delete"}}
-
-// CallsJoin starts a call, or joins the conversation's current call. To answer, set `call_id`: if that call has
-// ended, Join fails with `call_ended` and rings no one.
+// InlineQuery sends a query to a bot, and returns its results. The bot learns the caller's name and username and
+// the type of the chat, but not which chat it is.
 //
-// It fails with `answered_elsewhere` if another of the caller's devices is in the call, and with `call_full`.
-// A device that joins again, such as after a reload, gets a new participant ID. After 10 unanswered calls in an
-// hour, starting another one fails with `too_many_unanswered_calls`.
-var CallsJoin = Method[JoinCallRequest, JoinCallResponse]{MethodInfo{Name: "Calls.Join"}}
-
-// CallsLeave cancels, declines or hangs up. It does nothing if the call has ended.
-var CallsLeave = Method[LeaveCallRequest, LeaveCallResponse]{MethodInfo{Name: "Calls.Leave"}}
-
-// CallsSignal sends a CallSignaled event to another joined participant. The server never stores it, and it may be
-// lost, so repeat it until the peer acknowledges it.
-var CallsSignal = Method[SignalCallRequest, SignalCallResponse]{MethodInfo{Name: "Calls.Signal"}}
-
-// CallsStay is a joined device's heartbeat. Call it every 20 seconds; the server removes a device after 60 seconds
-// without one. It fails with `call_ended` or `not_in_call`.
-var CallsStay = Method[StayInCallRequest, StayInCallResponse]{MethodInfo{Name: "Calls.Stay"}}
-
-// CallsGet returns the conversation's current call. Call it when you open a chat, and after a reconnect.
-var CallsGet = Method[GetCallRequest, GetCallResponse]{MethodInfo{Name: "Calls.Get", Query: true}}
-
-// CallsListIncoming returns the calls that are ringing for the caller. Call it after connecting.
-var CallsListIncoming = Method[ListIncomingCallsRequest, ListIncomingCallsResponse]{MethodInfo{Name: "Calls.ListIncoming", Query: true}}
-
-// CallsServers returns the media servers and credentials for a joined device. Call it again before every ICE
-// restart: if the call's relay is down, it moves the whole call to another one.
+// It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10
+// seconds, or when the caller's next query replaces it.
 //
 // HTTP only.
-var CallsServers = Method[CallServersRequest, CallServersResponse]{MethodInfo{Name: "Calls.Servers", HTTPOnly: true}}
+var InlineQuery = Method[InlineQueryRequest, InlineQueryResponse]{MethodInfo{Name: "Inline.Query", HTTPOnly: true}}
 
-// CasesOpen opens a support or rights request for the caller. Privacy staff can also open a rights request for
-// another user, a legal case or an incident. To report abuse, use Reports.Send. A user's rights request fails
-// with `identity_confirmation_required` unless they have recently confirmed a credential.
-var CasesOpen = Method[OpenCaseRequest, OpenCaseResponse]{MethodInfo{Name: "Cases.Open", Always: true}}
+// InlineThumbnail returns a result's thumbnail. The server fetches it, so the bot never sees the user's IP address.
+//
+// HTTP only.
+var InlineThumbnail = Method[InlineThumbnailRequest, InlineThumbnailResponse]{MethodInfo{Name: "Inline.Thumbnail", HTTPOnly: true}}
 
-// CasesReply adds a message from the requester, a reviewer's reply to the requester, or a note for reviewers.
-var CasesReply = Method[ReplyToCaseRequest, ReplyToCaseResponse]{MethodInfo{Name: "Cases.Reply", Always: true}}
+// InlinePrepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If
+// the result has a file, Prepare stores a copy as one of the caller's files.
+//
+// HTTP only.
+var InlinePrepare = Method[PrepareInlineResultRequest, InlineMessage]{MethodInfo{Name: "Inline.Prepare", HTTPOnly: true}}
 
-// CasesGet returns a case and the entries that the caller can read, oldest first. Staff and server keys must
-// call Claim first (`case_claim_required`).
-var CasesGet = Method[GetCaseRequest, GetCaseResponse]{MethodInfo{Name: "Cases.Get", Always: true, Query: true}}
+// TranslationsCapabilities returns the translation and transcription providers, and the supported target languages.
+//
+// HTTP only.
+var TranslationsCapabilities = Method[TranslationCapabilitiesRequest, TranslationCapabilitiesResponse]{MethodInfo{Name: "Translations.Capabilities", HTTPOnly: true, Query: true}}
 
-// CasesMine lists the caller's reports, appeals and requests, most recently updated first.
-var CasesMine = Method[MyCasesRequest, MyCasesResponse]{MethodInfo{Name: "Cases.Mine", Always: true, Query: true}}
+// TranslationsTranslate translates the text or caption of a message or post that the caller can read. To translate a
+// whole chat, call it for each message as it scrolls into view. The result is machine-generated, so
+// render it as plain text.
+//
+// It fails with `translation_consent_required` without the "translation" consent, and with
+// `daily_translation_limit_reached` beyond `translated_chars_per_day`.
+//
+// HTTP only.
+var TranslationsTranslate = Method[TranslateRequest, TranslateResponse]{MethodInfo{Name: "Translations.Translate", HTTPOnly: true}}
 
-// CasesMarkRead clears the `unread` flag of one of the caller's cases.
-var CasesMarkRead = Method[MarkCaseReadRequest, MarkCaseReadResponse]{MethodInfo{Name: "Cases.MarkRead", Always: true}}
+// TranslationsTranscribe converts a voice message or a video of up to 5 minutes to text. The provider receives only
+// the audio track. The caller must be able to read the message, and the call can take several minutes.
+//
+// It fails with `transcription_consent_required` without the "transcription" consent, and with
+// `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium,
+// other users get `premium_required`.
+//
+// HTTP only.
+var TranslationsTranscribe = Method[TranscribeRequest, TranscribeResponse]{MethodInfo{Name: "Translations.Transcribe", HTTPOnly: true}}
 
-// CasesList returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns
-// no personal data, and omits cases about the caller.
-var CasesList = Method[ListCasesRequest, ListCasesResponse]{MethodInfo{Name: "Cases.List", Query: true}}
+// ProcessorsList returns all data processors, based on the server's current configuration. Any user, or a server
+// key with read access, can call it.
+//
+// HTTP only.
+var ProcessorsList = Method[ListProcessorsRequest, ListProcessorsResponse]{MethodInfo{Name: "Processors.List", Always: true, HTTPOnly: true, Query: true}}
 
-// CasesClaim records the caller's access in the audit log, and lets them read the case for 15 minutes. Unless
-// another reviewer has claimed the case, it also reserves the decision for that time. A tribe's moderators
-// do not need to claim cases.
-var CasesClaim = Method[ClaimCaseRequest, ClaimCaseResponse]{MethodInfo{Name: "Cases.Claim"}}
+// PaymentsForm returns an invoice with its payment provider and the caller's saved details.
+var PaymentsForm = Method[PaymentFormRequest, PaymentFormResponse]{MethodInfo{Name: "Payments.Form", Query: true}}
 
-// CasesMove transfers a case to another staff queue. A tribe's moderators use it to escalate a case to staff.
-// A support request that moves to the privacy queue becomes a rights request.
-var CasesMove = Method[MoveCaseRequest, MoveCaseResponse]{MethodInfo{Name: "Cases.Move"}}
+// PaymentsBegin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the
+// invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the
+// address to the bot, which has 10 seconds to offer shipping options.
+var PaymentsBegin = Method[BeginPaymentRequest, BeginPaymentResponse]{MethodInfo{Name: "Payments.Begin"}}
 
-// CasesExtend doubles the time allowed for a case. Staff can do this once.
-var CasesExtend = Method[ExtendCaseRequest, ExtendCaseResponse]{MethodInfo{Name: "Cases.Extend"}}
+// PaymentsCheckout returns the provider's page for an order that is READY. The page is valid for 30 minutes, and
+// a retry returns the same page.
+//
+// HTTP only.
+var PaymentsCheckout = Method[PaymentCheckoutRequest, PaymentCheckoutResponse]{MethodInfo{Name: "Payments.Checkout", HTTPOnly: true}}
 
-// CasesDecide applies a decision and closes the case. It fails with `case_already_decided` if another decision
-// came first. A decision that needs a second approver becomes the case's `proposal` instead. If a tribe's
-// moderator decides a case that is also in a staff queue, it stays open for staff.
-var CasesDecide = Method[DecideCaseRequest, DecideCaseResponse]{MethodInfo{Name: "Cases.Decide"}}
+// PaymentsGetOrder returns one of the caller's orders. An order is deleted 24 hours after it ends.
+var PaymentsGetOrder = Method[GetPaymentOrderRequest, GetPaymentOrderResponse]{MethodInfo{Name: "Payments.GetOrder", Query: true}}
 
-// CasesApprove applies or rejects another reviewer's proposal. Its author can only reject it.
-var CasesApprove = Method[ApproveCaseRequest, ApproveCaseResponse]{MethodInfo{Name: "Cases.Approve"}}
+// PaymentsSaved returns the caller's saved details, and the providers that may store their cards.
+var PaymentsSaved = Method[SavedPaymentDataRequest, SavedPaymentDataResponse]{MethodInfo{Name: "Payments.Saved", Always: true, Query: true}}
 
-// CatchupMissed returns the most important messages in a range of one conversation. The range defaults to the
-// caller's unread messages. The caller must be able to read the conversation.
-var CatchupMissed = Method[MissedRequest, MissedResponse]{MethodInfo{Name: "Catchup.Missed", Query: true}}
+// PaymentsForget deletes the caller's saved details, cancels their unpaid orders, and asks each provider to delete
+// their cards. Saved shows the progress.
+var PaymentsForget = Method[ForgetPaymentDataRequest, ForgetPaymentDataResponse]{MethodInfo{Name: "Payments.Forget", Always: true}}
 
-// CatchupOverview summarizes up to 8 of the caller's unread chats, with up to 3 highlights each. Chats that
-// mention the caller come first, then direct chats, then the rest by recency. Message requests and
-// hidden chats are omitted. Muted and archived chats are included only if they mention the caller.
-var CatchupOverview = Method[MissedOverviewRequest, MissedOverviewResponse]{MethodInfo{Name: "Catchup.Overview", Query: true}}
+// PaymentsSetProvider connects the caller's bot to a Stripe account. An empty key disconnects it.
+var PaymentsSetProvider = Method[SetPaymentProviderRequest, PaymentProviderInfo]{MethodInfo{Name: "Payments.SetProvider"}}
+
+// PaymentsGetProvider returns the payment settings of the caller's bot, without its secrets.
+var PaymentsGetProvider = Method[GetPaymentProviderRequest, PaymentProviderInfo]{MethodInfo{Name: "Payments.GetProvider", Query: true}}
+
+// PremiumGet returns the tenant's offer and the caller's status.
+var PremiumGet = Method[GetPremiumRequest, GetPremiumResponse]{MethodInfo{Name: "Premium.Get", Always: true, Query: true}}
+
+// PremiumSubscribe returns the URL of the provider's checkout page. It returns the same URL until that page is
+// paid or expires. It fails with `premium_already_active` if the caller has premium.
+//
+// HTTP only.
+var PremiumSubscribe = Method[SubscribePremiumRequest, SubscribePremiumResponse]{MethodInfo{Name: "Premium.Subscribe", HTTPOnly: true}}
+
+// PremiumSetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the
+// end of the paid period.
+//
+// HTTP only.
+var PremiumSetRenewal = Method[SetPremiumRenewalRequest, SetPremiumRenewalResponse]{MethodInfo{Name: "Premium.SetRenewal", Always: true, HTTPOnly: true}}
+
+// PremiumRefresh fetches the caller's subscription from the provider. Call it after checkout, because the
+// provider's webhook can be late.
+//
+// HTTP only.
+var PremiumRefresh = Method[RefreshPremiumRequest, RefreshPremiumResponse]{MethodInfo{Name: "Premium.Refresh", HTTPOnly: true}}
+
+// PremiumGrant gives a user premium, for example after a purchase in an app store. It replaces the previous
+// grant, and does not affect a subscription. It requires a server key with the `users` scope.
+//
+// HTTP only. Requires a server key.
+var PremiumGrant = Method[GrantPremiumRequest, GrantPremiumResponse]{MethodInfo{Name: "Premium.Grant", HTTPOnly: true, ServerKey: true}}
+
+// SponsoredGet returns an ad for a channel, or nothing. Premium users and minors never get one. Call it when the
+// user opens the channel, and cache the result for 5 minutes.
+//
+// HTTP only.
+var SponsoredGet = Method[GetSponsoredRequest, GetSponsoredResponse]{MethodInfo{Name: "Sponsored.Get", HTTPOnly: true}}
+
+// SponsoredRecord reports what the caller did with an ad. The server stores only daily totals, and which ads the
+// caller has hidden. It ignores an ad that Get would not return.
+//
+// HTTP only.
+var SponsoredRecord = Method[RecordSponsoredRequest, RecordSponsoredResponse]{MethodInfo{Name: "Sponsored.Record", HTTPOnly: true}}
+
+// SponsoredGetTopic returns a channel's topic and language. The caller must be a subscriber.
+var SponsoredGetTopic = Method[GetChannelTopicRequest, GetChannelTopicResponse]{MethodInfo{Name: "Sponsored.GetTopic", Query: true}}
+
+// SponsoredSetTopic replaces a channel's topic and language. It requires the CHANGE_SETTINGS right.
+var SponsoredSetTopic = Method[SetChannelTopicRequest, SetChannelTopicResponse]{MethodInfo{Name: "Sponsored.SetTopic"}}
 
 // ChannelsCreate creates a channel owned by the caller. Any user can call it.
 var ChannelsCreate = Method[CreateChannelRequest, CreateChannelResponse]{MethodInfo{Name: "Channels.Create"}}
@@ -605,84 +318,6 @@ var ChannelsView = Method[ViewRequest, ViewResponse]{MethodInfo{Name: "Channels.
 // ChannelsViews returns the view counts of up to 100 channel posts. The caller must be a subscriber. For tribes
 // and pages, see Posts.View.
 var ChannelsViews = Method[ViewsRequest, ViewsResponse]{MethodInfo{Name: "Channels.Views", Query: true}}
-
-// CommentsOpen returns the ID of a post's thread, creating the thread if necessary. It is idempotent. It fails
-// with `post_not_found` if the caller cannot read the post.
-var CommentsOpen = Method[OpenThreadRequest, OpenThreadResponse]{MethodInfo{Name: "Comments.Open"}}
-
-// CommentsList returns a page of a post's top-level comments, or of the replies to one comment. It fails with
-// `post_not_found` if the caller cannot read the post.
-var CommentsList = Method[ListCommentsRequest, ListCommentsResponse]{MethodInfo{Name: "Comments.List", Query: true}}
-
-// ConsentsGive records the caller's consent to a purpose. It is idempotent. It fails with `consent_text_changed`
-// if `version` is outdated, and with `guardian_approval_required` if the caller needs a guardian's
-// approval for the purpose.
-var ConsentsGive = Method[GiveConsentRequest, GiveConsentResponse]{MethodInfo{Name: "Consents.Give"}}
-
-// ConsentsWithdraw withdraws the caller's consent to a purpose, and deletes the data stored for that purpose.
-var ConsentsWithdraw = Method[WithdrawConsentRequest, WithdrawConsentResponse]{MethodInfo{Name: "Consents.Withdraw", Always: true}}
-
-// ConsentsList returns every purpose that this server offers, and whether the caller has consented to it.
-var ConsentsList = Method[ListConsentsRequest, ListConsentsResponse]{MethodInfo{Name: "Consents.List", Always: true, Query: true}}
-
-// ConsentsHistory returns a page of the caller's consents and withdrawals for one purpose, newest first.
-var ConsentsHistory = Method[ConsentHistoryRequest, ConsentHistoryResponse]{MethodInfo{Name: "Consents.History", Always: true, Query: true}}
-
-// ContactsSave adds a user to the caller's contacts, or renames an existing contact. It fails with
-// `too_many_contacts` if the caller has reached `max_contacts`.
-var ContactsSave = Method[SaveContactRequest, SaveContactResponse]{MethodInfo{Name: "Contacts.Save"}}
-
-// ContactsRemove removes a user from the caller's contacts. It does nothing if the user is not a contact.
-var ContactsRemove = Method[RemoveContactRequest, RemoveContactResponse]{MethodInfo{Name: "Contacts.Remove"}}
-
-// ContactsList returns a page of the caller's contacts.
-var ContactsList = Method[ListContactsRequest, ListContactsResponse]{MethodInfo{Name: "Contacts.List", Query: true}}
-
-// ContactsImport uploads entries from a phone's address book, and adds the matching users to the caller's
-// contacts. It fails with `contacts_consent_required` unless the caller has consented to the purpose
-// "contacts" (see Consents.Give).
-//
-// Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second.
-// A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is
-// indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up
-// later appear after several hours, with a notice in Notices.ListPeople. It stores only a keyed hash of
-// each number.
-//
-// Importing a number again updates its name. Send about 200 contacts per request to stay under the 64
-// KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails
-// with `too_many_contact_lookups`.
-var ContactsImport = Method[ImportContactsRequest, ImportContactsResponse]{MethodInfo{Name: "Contacts.Import"}}
-
-// ContactsForget deletes the caller's imported address book and the contacts that were added from it. Contacts
-// that the caller has since renamed with Save are kept. Withdrawing the "contacts" consent has the same
-// effect.
-var ContactsForget = Method[ForgetContactsRequest, ForgetContactsResponse]{MethodInfo{Name: "Contacts.Forget"}}
-
-// ContactsListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite
-// friends" screen. Each has a coarse count of the other users who imported the same number. A user who is
-// hidden from the caller is listed like an unregistered number.
-var ContactsListInvitable = Method[ListInvitableRequest, ListInvitableResponse]{MethodInfo{Name: "Contacts.ListInvitable", Query: true}}
-
-// DevicesList returns the devices on which the caller is signed in.
-var DevicesList = Method[ListDevicesRequest, ListDevicesResponse]{MethodInfo{Name: "Devices.List", Always: true, Query: true}}
-
-// DevicesSignOut signs out one of the caller's devices, or all except the current one. It closes their
-// connections and invalidates their tokens; a device can sign in again with a newer token. It fails with
-// `device_not_found` if the device is not signed in.
-var DevicesSignOut = Method[SignOutDeviceRequest, SignOutDeviceResponse]{MethodInfo{Name: "Devices.SignOut", Always: true}}
-
-// DevicesRequirements returns the steps that the caller must complete before they can use the server.
-//
-// While a requirement is unmet, the user's connections are closed with code 4503, and most HTTP calls
-// fail with the code `restricted`. When that happens, call POST /v1/Devices.Requirements, show each
-// requirement to the user, call the corresponding method over HTTP, and reconnect.
-var DevicesRequirements = Method[RequirementsRequest, RequirementsResponse]{MethodInfo{Name: "Devices.Requirements", Always: true, Query: true}}
-
-// DiagnosticsReport adds counts to today's totals. Reports are best effort, so do not retry them. It fails with
-// `diagnostics_consent_required` without the "diagnostics" consent.
-//
-// HTTP only.
-var DiagnosticsReport = Method[ReportDiagnosticsRequest, ReportDiagnosticsResponse]{MethodInfo{Name: "Diagnostics.Report", HTTPOnly: true}}
 
 // MarksSet assigns or removes a user's mark. Only the operator can call it, with `kith mark` or a server key
 // that may moderate.
@@ -752,11 +387,6 @@ var DialogsSetDraft = Method[SetDraftRequest, SetDraftResponse]{MethodInfo{Name:
 // the flag; the client must do so.
 var DialogsMarkUnread = Method[MarkUnreadRequest, MarkUnreadResponse]{MethodInfo{Name: "Dialogs.MarkUnread"}}
 
-// MemberDirectorySearch returns the users whose names match, oldest account first. It omits suspended users, users on either
-// side of a block, and minors whom the caller could not find by username. It fails with
-// `member_directory_disabled` if the directory is off, and with `account_limited` if the caller is limited.
-var MemberDirectorySearch = Method[SearchMemberDirectoryRequest, SearchMemberDirectoryResponse]{MethodInfo{Name: "MemberDirectory.Search", Query: true}}
-
 // DirectsOpen returns the caller's direct conversation with another user, creating it if needed.
 //
 // The recipient's privacy rules determine the result. If the caller may message them, the conversation
@@ -805,211 +435,6 @@ var PersonalLinksResolve = Method[ResolvePersonalLinkRequest, ResolvePersonalLin
 // HTTP only. Requires no token.
 var InvitePreviewsGet = Method[GetInvitePreviewRequest, GetInvitePreviewResponse]{MethodInfo{Name: "InvitePreviews.Get", HTTPOnly: true, Open: true, Query: true}}
 
-// NoticesList returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`.
-var NoticesList = Method[ActivityRequest, ActivityResponse]{MethodInfo{Name: "Notices.List", Query: true}}
-
-// NoticesMarkSeen marks the caller's notices as read.
-var NoticesMarkSeen = Method[MarkActivitySeenRequest, MarkActivitySeenResponse]{MethodInfo{Name: "Notices.MarkSeen"}}
-
-// NoticesListPeople returns the caller's notices about friends, followers and contacts, newest first. The server
-// keeps up to 20 of each kind, each for `activity_ttl`.
-//
-// To limit spam, a user receives about 20 notices of one kind per day at most, and one of each kind per
-// week about the same person. Use Friends.Requests and the Pages service for the complete lists.
-var NoticesListPeople = Method[ListPersonNoticesRequest, ListPersonNoticesResponse]{MethodInfo{Name: "Notices.ListPeople", Query: true}}
-
-// NoticesMarkPeopleSeen marks the notices that ListPeople returns as read.
-var NoticesMarkPeopleSeen = Method[MarkPersonNoticesSeenRequest, MarkPersonNoticesSeenResponse]{MethodInfo{Name: "Notices.MarkPeopleSeen"}}
-
-// MeetupsCreate publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights.
-// Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups
-// are canceled.
-var MeetupsCreate = Method[CreateMeetupRequest, CreateMeetupResponse]{MethodInfo{Name: "Meetups.Create"}}
-
-// MeetupsGet returns one date of a meetup. It fails with `post_not_found` if the meetup does not exist or the
-// caller cannot read it.
-var MeetupsGet = Method[GetMeetupRequest, GetMeetupResponse]{MethodInfo{Name: "Meetups.Get", Query: true}}
-
-// MeetupsList returns a tribe's upcoming and ongoing meetup dates that the caller can read, earliest first.
-var MeetupsList = Method[ListMeetupsRequest, ListMeetupsResponse]{MethodInfo{Name: "Meetups.List", Query: true}}
-
-// MeetupsMine returns the caller's next 50 meetup dates across all their tribes. It includes dates that they
-// organize, and dates for which their RSVP is GOING, MAYBE or WAITING.
-var MeetupsMine = Method[MyMeetupsRequest, MyMeetupsResponse]{MethodInfo{Name: "Meetups.Mine", Query: true}}
-
-// MeetupsChange updates a meetup's details for all its dates. Only the organizer can call it. New seats are
-// assigned to the waitlist, and `seats` cannot be less than the number already taken. Attendees are
-// notified if the area or address changes.
-var MeetupsChange = Method[ChangeMeetupRequest, ChangeMeetupResponse]{MethodInfo{Name: "Meetups.Change"}}
-
-// MeetupsMove reschedules one date of a meetup and notifies its attendees. Only the organizer can call it. The
-// date must stay between the previous and next dates. RSVPs are kept.
-var MeetupsMove = Method[MoveMeetupRequest, MoveMeetupResponse]{MethodInfo{Name: "Meetups.Move"}}
-
-// MeetupsCancel permanently cancels one date or all remaining dates of a meetup, and notifies the attendees.
-// Only the organizer and moderators can call it.
-var MeetupsCancel = Method[CancelMeetupRequest, CancelMeetupResponse]{MethodInfo{Name: "Meetups.Cancel"}}
-
-// MeetupsAnswer sets or withdraws the caller's RSVP for a date. The caller must be a member of the tribe.
-//
-// GOING reserves seats for the caller and their guests, or adds them to the waitlist. The waitlist is
-// strictly first come, first served: if the first user needs three seats and only two are free, those
-// two stay empty. Adding guests to an existing reservation fails, and leaves it unchanged, if there are
-// too few seats or the waitlist is not empty.
-//
-// An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the
-// post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone
-// they know.
-var MeetupsAnswer = Method[AnswerMeetupRequest, AnswerMeetupResponse]{MethodInfo{Name: "Meetups.Answer"}}
-
-// MeetupsAttendees lists the users with a given RSVP state, in the order in which they responded. The organizer
-// sees everyone. Other members can list only GOING and MAYBE, and do not see `unlisted` users, users who
-// hide their profile from them, or minors who do not know them.
-var MeetupsAttendees = Method[MeetupAttendeesRequest, MeetupAttendeesResponse]{MethodInfo{Name: "Meetups.Attendees", Query: true}}
-
-// MeetupsRemoveAttendee removes a user from a date's attendees or waitlist. Only the organizer can call it. The
-// user cannot RSVP to that date again until the organizer calls it with `undo`.
-var MeetupsRemoveAttendee = Method[RemoveAttendeeRequest, RemoveAttendeeResponse]{MethodInfo{Name: "Meetups.RemoveAttendee"}}
-
-// MeetupsCheckIn marks an attendee who has a seat as arrived. Only the organizer can call it, from 12 hours
-// before the date starts until it ends.
-var MeetupsCheckIn = Method[CheckInRequest, CheckInResponse]{MethodInfo{Name: "Meetups.CheckIn"}}
-
-// MeetupsDownload returns a meetup's dates as an iCalendar file (RFC 5545). The file is a snapshot; use
-// Calendars for a feed that stays up to date.
-var MeetupsDownload = Method[DownloadMeetupRequest, DownloadMeetupResponse]{MethodInfo{Name: "Meetups.Download", Query: true}}
-
-// CalendarsOpen creates a calendar feed. Call List to get its URL. If the feed already exists, it gets a
-// new URL and the old one stops working.
-var CalendarsOpen = Method[OpenCalendarRequest, OpenCalendarResponse]{MethodInfo{Name: "Calendars.Open"}}
-
-// CalendarsList returns the caller's calendar feeds.
-var CalendarsList = Method[ListCalendarsRequest, ListCalendarsResponse]{MethodInfo{Name: "Calendars.List", Query: true}}
-
-// CalendarsClose deletes one of the caller's calendar feeds, so that its URL stops working.
-var CalendarsClose = Method[CloseCalendarRequest, CloseCalendarResponse]{MethodInfo{Name: "Calendars.Close", Always: true}}
-
-// DiscoveryFind returns the items that match all filters in the request, roughly ordered from most to fewest
-// members. A search for the kind MEETUP is ordered by date instead. A request without filters returns
-// everything except pages.
-//
-// Minors can search only for tribes, groups and channels, and cannot filter by district
-// (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off.
-var DiscoveryFind = Method[DiscoverRequest, DiscoverResponse]{MethodInfo{Name: "Discovery.Find"}}
-
-// DiscoveryRecommend suggests tribes that the caller has not joined, along with public posts and meetups, and
-// gives a reason for each. The caller must be an adult who has consented to the purpose
-// "recommendations". Suggestions are based on the caller's interests and on the tags and areas of the
-// caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of
-// the tribes in the caller's browsing history (Browsing.List).
-var DiscoveryRecommend = Method[RecommendRequest, RecommendResponse]{MethodInfo{Name: "Discovery.Recommend"}}
-
-// DiscoveryDismiss stops an item from being recommended to the caller again. Dismissing a tribe also dismisses
-// its posts and meetups. The 500 most recent dismissals are kept until the caller withdraws consent.
-var DiscoveryDismiss = Method[DismissRecommendedRequest, DismissRecommendedResponse]{MethodInfo{Name: "Discovery.Dismiss"}}
-
-// DiscoverySetPage sets the tags and district under which the caller's page is listed. It requires consent to the
-// purpose "listed_page". Withdrawing that consent deletes both values.
-var DiscoverySetPage = Method[SetListedPageRequest, SetListedPageResponse]{MethodInfo{Name: "Discovery.SetPage"}}
-
-// DiscoveryGetPage returns the tags and district under which the caller's page is listed.
-var DiscoveryGetPage = Method[GetListedPageRequest, GetListedPageResponse]{MethodInfo{Name: "Discovery.GetPage", Query: true}}
-
-// EncountersReport submits the tokens that the caller's phone collected during one six-hour period. It is
-// idempotent, and the response does not reveal whether any token matched.
-//
-// It fails with `too_many_encounter_reports` above `encounter_words` tokens per period, and with
-// `encounter_report_too_late` once `encounter_report_time` has passed since the period ended.
-var EncountersReport = Method[ReportMeetingsRequest, ReportMeetingsResponse]{MethodInfo{Name: "Encounters.Report"}}
-
-// EncountersList returns a page of the users that the caller has crossed paths with. Both users must still allow
-// SEE_NEARBY.
-//
-// An encounter appears 1 to 6 hours after its period has ended and both phones have reported it, and
-// expires after `encounter_ttl`. The same two users get at most one encounter per week. Users who meet
-// on more than 3 days a week get none unless they are friends.
-var EncountersList = Method[ListEncountersRequest, ListEncountersResponse]{MethodInfo{Name: "Encounters.List", Query: true}}
-
-// EncountersWave records that the caller would like to chat with a user from List. That user finds out only if
-// they also wave. After a mutual wave, the two can message each other without a message request. Wave is
-// idempotent, and fails with `encounter_not_found` if the user is not in the caller's list.
-var EncountersWave = Method[WaveRequest, WaveResponse]{MethodInfo{Name: "Encounters.Wave"}}
-
-// EncountersForget removes one of the caller's encounters from both users' lists. It has no effect if the
-// encounter does not exist.
-var EncountersForget = Method[ForgetEncounterRequest, ForgetEncounterResponse]{MethodInfo{Name: "Encounters.Forget"}}
-
-// EncryptionRoster returns the users to encrypt messages for, and the calling device's position in the conversation.
-var EncryptionRoster = Method[RosterRequest, RosterResponse]{MethodInfo{Name: "Encryption.Roster", Query: true}}
-
-// EncryptionAck records that the calling device has stored all messages up to a seq, including its own. Once every
-// device of every member has stored a message, the server erases its ciphertext. It fails with
-// `field_invalid` if `seq` is beyond the end of the log, which can happen after a server is restored.
-var EncryptionAck = Method[AckEncryptedRequest, AckEncryptedResponse]{MethodInfo{Name: "Encryption.Ack"}}
-
-// EncryptionVerify checks that a reported plaintext is what a message contained, and returns its author. It fails
-// with `commitment_mismatch` otherwise. The server does not store the plaintext.
-var EncryptionVerify = Method[VerifyCommitmentRequest, VerifyCommitmentResponse]{MethodInfo{Name: "Encryption.Verify", Query: true}}
-
-// FeedList returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller
-// has muted or hidden. New posts do not shift later pages.
-var FeedList = Method[ListFeedRequest, ListFeedResponse]{MethodInfo{Name: "Feed.List", Query: true}}
-
-// FilesBegin starts a resumable upload and returns the file's ref. It is equivalent to POST /v1/uploads. Send
-// the content with PATCH /v1/uploads/<ref>. The file is deleted unless it is completed and used within
-// `upload_ttl`.
-//
-// It fails with `file_too_large` above `max_file_bytes`, with `file_quota_exceeded` above
-// `file_quota_bytes`, and with `too_many_uploads` above `max_uploads`.
-var FilesBegin = Method[BeginFileRequest, BeginFileResponse]{MethodInfo{Name: "Files.Begin"}}
-
-// FilesBeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users
-// can call it and upload the file even while they are suspended.
-var FilesBeginAttachment = Method[BeginAttachmentRequest, BeginAttachmentResponse]{MethodInfo{Name: "Files.BeginAttachment", Always: true}}
-
-// FilesList returns a page of the caller's files, newest first, along with the caller's storage usage and
-// limits.
-var FilesList = Method[ListFilesRequest, ListFilesResponse]{MethodInfo{Name: "Files.List", Query: true}}
-
-// FilesDelete deletes one of the caller's files or cancels its upload. Messages that contain the file remain,
-// but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the
-// caller's avatar.
-var FilesDelete = Method[DeleteFileRequest, DeleteFileResponse]{MethodInfo{Name: "Files.Delete"}}
-
-// FilesLink returns a temporary URL that downloads a file without an access token, for use in media players
-// and browser downloads. The URL expires after an hour, or sooner if the caller's token expires or the
-// caller loses access to the file. A server key can access only reported files and tribe covers.
-//
-// HTTP only.
-var FilesLink = Method[LinkFileRequest, LinkFileResponse]{MethodInfo{Name: "Files.Link", HTTPOnly: true}}
-
-// FilesShared returns a page of a conversation's messages that have attachments, newest first. It includes
-// only messages that the caller can read, and omits stickers, link previews and view-once images.
-var FilesShared = Method[SharedFilesRequest, SharedFilesResponse]{MethodInfo{Name: "Files.Shared", Query: true}}
-
-// FilesOpen opens a view-once image, after which the calling device can download it for one minute. Each
-// recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail
-// with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`.
-var FilesOpen = Method[OpenOnceRequest, OpenOnceResponse]{MethodInfo{Name: "Files.Open"}}
-
-// FilesOpenable reports whether the caller can still open a view-once image, without opening it.
-var FilesOpenable = Method[OpenableRequest, OpenableResponse]{MethodInfo{Name: "Files.Openable", Query: true}}
-
-// EncryptedFilesBegin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/<id>.
-// Any signed-in user who knows the ID can then download it from /v1/encrypted-files/<id>.
-//
-// It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and
-// with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's
-// daily upload budget.
-//
-// HTTP only.
-var EncryptedFilesBegin = Method[BeginEncryptedFileRequest, BeginEncryptedFileResponse]{MethodInfo{Name: "EncryptedFiles.Begin", HTTPOnly: true}}
-
-// EncryptedFilesDelete deletes a file or cancels its upload. Deleting a missing file has no effect.
-//
-// HTTP only.
-var EncryptedFilesDelete = Method[DeleteEncryptedFileRequest, DeleteEncryptedFileResponse]{MethodInfo{Name: "EncryptedFiles.Delete", HTTPOnly: true}}
-
 // FoldersCreate adds a folder after the caller's other folders. It fails with `too_many_folders` beyond
 // `max_folders`.
 var FoldersCreate = Method[CreateFolderRequest, CreateFolderResponse]{MethodInfo{Name: "Folders.Create"}}
@@ -1030,60 +455,6 @@ var FoldersDelete = Method[DeleteFolderRequest, DeleteFolderResponse]{MethodInfo
 
 // FoldersList returns all of the caller's folders in display order.
 var FoldersList = Method[ListFoldersRequest, ListFoldersResponse]{MethodInfo{Name: "Folders.List", Query: true}}
-
-// FriendsRules returns how a user handles friend requests, and any questions that the sender must answer. Any
-// user may call it, typically before SendRequest.
-var FriendsRules = Method[FriendRulesRequest, FriendRulesResponse]{MethodInfo{Name: "Friends.Rules", Query: true}}
-
-// FriendsSetRules sets how the caller handles friend requests. It replaces the previous rule and questions, and
-// deletes the answers in pending requests. For users under 16, AT_ONCE and ANSWER fail with
-// `friend_approval_required`.
-var FriendsSetRules = Method[SetFriendRulesRequest, SetFriendRulesResponse]{MethodInfo{Name: "Friends.SetRules"}}
-
-// FriendsSendRequest sends a friend request to a user. If that user has already sent one to the caller, it
-// accepts their request instead. It does nothing if the two are friends or the caller's request is still
-// pending.
-//
-// It fails with `friend_requests_disabled` if the user accepts no requests, with
-// `friend_answers_required` if the number of answers is wrong, and with `too_many_friend_requests` after
-// `max_friend_requests` in 24 hours.
-var FriendsSendRequest = Method[SendFriendRequest, SendFriendResponse]{MethodInfo{Name: "Friends.SendRequest"}}
-
-// FriendsAccept accepts a friend request sent to the caller. It fails with `request_not_found` if the request
-// was canceled or has expired, and with `too_many_friends` if the caller has reached `max_friends`.
-var FriendsAccept = Method[AcceptFriendRequest, AcceptFriendResponse]{MethodInfo{Name: "Friends.Accept"}}
-
-// FriendsDecline declines a friend request without notifying the sender. New requests from the same sender are
-// not delivered until the declined one would have expired.
-var FriendsDecline = Method[DeclineFriendRequest, DeclineFriendResponse]{MethodInfo{Name: "Friends.Decline"}}
-
-// FriendsWithdraw cancels a friend request that the caller sent. It does nothing if there is no such request.
-var FriendsWithdraw = Method[WithdrawFriendRequest, WithdrawFriendResponse]{MethodInfo{Name: "Friends.Withdraw"}}
-
-// FriendsRemove ends a friendship for both users. It does nothing if they are not friends.
-var FriendsRemove = Method[RemoveFriendRequest, RemoveFriendResponse]{MethodInfo{Name: "Friends.Remove"}}
-
-// FriendsTag replaces a friend's star and tags. They are visible only to the caller, and are deleted when the
-// friendship ends. To give a friend a nickname, use Contacts.Save.
-var FriendsTag = Method[TagFriendRequest, TagFriendResponse]{MethodInfo{Name: "Friends.Tag"}}
-
-// FriendsList returns a page of the caller's friends.
-var FriendsList = Method[ListFriendsRequest, ListFriendsResponse]{MethodInfo{Name: "Friends.List", Query: true}}
-
-// FriendsRequests returns a page of the caller's pending friend requests, both received and sent.
-var FriendsRequests = Method[ListFriendRequestsRequest, ListFriendRequestsResponse]{MethodInfo{Name: "Friends.Requests", Query: true}}
-
-// FriendsAdd makes two users friends without a request. It requires a server key, and ignores the users' friend
-// rules and request limits. It fails with `too_many_friends` if either has reached `max_friends`, and with
-// `friendship_not_allowed` if one has blocked the other, or if only one is a minor.
-//
-// HTTP only. Requires a server key.
-var FriendsAdd = Method[AddFriendRequest, AddFriendResponse]{MethodInfo{Name: "Friends.Add", HTTPOnly: true, ServerKey: true}}
-
-// FriendsCheck returns one user's side of a friendship, including what would make Add fail. It requires a server key.
-//
-// HTTP only. Requires a server key.
-var FriendsCheck = Method[CheckFriendRequest, CheckFriendResponse]{MethodInfo{Name: "Friends.Check", HTTPOnly: true, Query: true, ServerKey: true}}
 
 // GroupsCreate creates a group owned by the caller, and optionally invites its first members. Any user can
 // call it.
@@ -1285,133 +656,6 @@ var GroupsRevokeLink = Method[RevokeInviteLinkRequest, RevokeInviteLinkResponse]
 // requires the SEE_LOG right, and covers only the history that is visible to the caller.
 var GroupsAdminLog = Method[AdminLogRequest, AdminLogResponse]{MethodInfo{Name: "Groups.AdminLog", Query: true}}
 
-// GuardiansInvite returns a single-use code for the caller to give to their guardian. Repeated calls return the
-// same code unless `renew` is set. The code expires after 3 days, or earlier if the caller blocks a user
-// or one of their devices is signed out. It fails with `guardian_not_required` if the caller does not
-// need a guardian.
-var GuardiansInvite = Method[InviteGuardianRequest, InviteGuardianResponse]{MethodInfo{Name: "Guardians.Invite", Always: true}}
-
-// GuardiansShow returns the minor who created a code. Any user who has the code may call it. It fails with
-// `guardian_code_invalid` if the code is unknown, used or expired.
-var GuardiansShow = Method[ShowGuardianCodeRequest, ShowGuardianCodeResponse]{MethodInfo{Name: "Guardians.Show", Query: true}}
-
-// GuardiansAccept makes the caller the guardian of the minor who created the code, replacing any previous
-// guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a
-// device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors.
-var GuardiansAccept = Method[AcceptGuardianRequest, AcceptGuardianResponse]{MethodInfo{Name: "Guardians.Accept"}}
-
-// GuardiansList returns the caller's guardian and the minors for whom the caller is the guardian.
-var GuardiansList = Method[ListGuardiansRequest, ListGuardiansResponse]{MethodInfo{Name: "Guardians.List", Always: true, Query: true}}
-
-// GuardiansAllow replaces the purposes that a minor may consent to, and withdraws the minor's consent to all
-// others. Only the minor's guardian may call it.
-var GuardiansAllow = Method[AllowWardRequest, AllowWardResponse]{MethodInfo{Name: "Guardians.Allow"}}
-
-// GuardiansWithdraw ends the caller's guardianship of a minor. The minor cannot use the server until they have a
-// new guardian.
-var GuardiansWithdraw = Method[WithdrawGuardianRequest, WithdrawGuardianResponse]{MethodInfo{Name: "Guardians.Withdraw", Always: true}}
-
-// InlineAllow records the caller's consent to send queries to a bot. First warn the user that the bot receives
-// what they type. A user can allow 100 bots; beyond that, the oldest consent is revoked.
-var InlineAllow = Method[AllowInlineBotRequest, AllowInlineBotResponse]{MethodInfo{Name: "Inline.Allow"}}
-
-// InlineRevoke withdraws the caller's consent for a bot, and deletes the bot's rating.
-var InlineRevoke = Method[RevokeInlineBotRequest, RevokeInlineBotResponse]{MethodInfo{Name: "Inline.Revoke"}}
-
-// InlineList returns the bots that the caller has allowed, and the ones to suggest when a message starts with "@".
-var InlineList = Method[ListInlineBotsRequest, ListInlineBotsResponse]{MethodInfo{Name: "Inline.List", Query: true}}
-
-// InlineQuery sends a query to a bot, and returns its results. The bot learns the caller's name and username and
-// the type of the chat, but not which chat it is.
-//
-// It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10
-// seconds, or when the caller's next query replaces it.
-//
-// HTTP only.
-var InlineQuery = Method[InlineQueryRequest, InlineQueryResponse]{MethodInfo{Name: "Inline.Query", HTTPOnly: true}}
-
-// InlineThumbnail returns a result's thumbnail. The server fetches it, so the bot never sees the user's IP address.
-//
-// HTTP only.
-var InlineThumbnail = Method[InlineThumbnailRequest, InlineThumbnailResponse]{MethodInfo{Name: "Inline.Thumbnail", HTTPOnly: true}}
-
-// InlinePrepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If
-// the result has a file, Prepare stores a copy as one of the caller's files.
-//
-// HTTP only.
-var InlinePrepare = Method[PrepareInlineResultRequest, InlineMessage]{MethodInfo{Name: "Inline.Prepare", HTTPOnly: true}}
-
-// KeysStatus returns the caller's identity and addresses, and whether the tenant offers encryption.
-var KeysStatus = Method[KeyStatusRequest, KeyStatusResponse]{MethodInfo{Name: "Keys.Status", Query: true}}
-
-// KeysSetIdentity stores the caller's cross-signing keys, and emits KeysChanged. If the caller has a different
-// identity, it fails with `identity_exists` unless `replace` is set.
-var KeysSetIdentity = Method[SetIdentityRequest, SetIdentityResponse]{MethodInfo{Name: "Keys.SetIdentity"}}
-
-// KeysPublish registers the calling device's address, and adds one-time keys. It replaces any other address
-// of that device. Call it after every connect, because an address expires after `address_ttl` without a
-// call. It fails with `identity_changed` if `master_key` is not the caller's current one.
-var KeysPublish = Method[PublishKeysRequest, PublishKeysResponse]{MethodInfo{Name: "Keys.Publish"}}
-
-// KeysGet returns the identities and device keys of up to 100 users.
-var KeysGet = Method[GetKeysRequest, GetKeysResponse]{MethodInfo{Name: "Keys.Get", Query: true}}
-
-// KeysClaim returns a key for starting an Olm session with each of up to 100 addresses. A one-time key is
-// never returned twice. If an address has none left, or the caller claims too often, the result is its
-// fallback key. Addresses without any key are omitted.
-//
-// HTTP only.
-var KeysClaim = Method[ClaimKeysRequest, ClaimKeysResponse]{MethodInfo{Name: "Keys.Claim", HTTPOnly: true}}
-
-// MailboxSend appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept
-// messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an
-// envelope twice.
-//
-// HTTP only.
-var MailboxSend = Method[SendEnvelopesRequest, SendEnvelopesResponse]{MethodInfo{Name: "Mailbox.Send", HTTPOnly: true}}
-
-// MailboxRead returns the oldest envelopes in the calling device's mailbox. It fails with `address_not_found`
-// unless the device has published `address`.
-var MailboxRead = Method[ReadMailboxRequest, ReadMailboxResponse]{MethodInfo{Name: "Mailbox.Read", Query: true}}
-
-// MailboxAck deletes the envelopes up to a number. If it fails, call Read again instead of retrying, because a
-// server that is restored from a backup reuses numbers.
-var MailboxAck = Method[AckMailboxRequest, AckMailboxResponse]{MethodInfo{Name: "Mailbox.Ack"}}
-
-// MailboxPass returns a token that lets another user send envelopes to the calling device, regardless of the
-// caller's privacy rules. Blocks and the rules for minors still apply. Nothing is stored.
-var MailboxPass = Method[MailboxPassRequest, MailboxPassResponse]{MethodInfo{Name: "Mailbox.Pass", Query: true}}
-
-// LiveStart posts a live location message and ends the caller's previous live location in the conversation.
-// It works in direct conversations and in groups of up to 200 members. The caller must be allowed to
-// send messages.
-//
-// It fails with `live_location_consent_required` until the caller consents to the purpose
-// "live_location" (Consents.Give). A user can share in 10 conversations at once
-// (`too_many_live_locations`), and a conversation can have 20 live locations
-// (`too_many_live_locations_in_chat`).
-var LiveStart = Method[StartLiveRequest, StartLiveResponse]{MethodInfo{Name: "Live.Start"}}
-
-// LiveMove updates the caller's position and sends LiveMoved. Call it every 10 seconds if the user has moved
-// at least 10 meters, and every 60 seconds otherwise. A call within 5 seconds of the previous one
-// succeeds but has no effect.
-//
-// Only the device that called Start may call it (`location_on_other_device`). Stop sending updates when
-// it fails with `live_location_ended`.
-var LiveMove = Method[MoveLiveRequest, MoveLiveResponse]{MethodInfo{Name: "Live.Move"}}
-
-// LiveStop ends the caller's live location. Any of the caller's devices may call it, and it succeeds even if
-// sharing has already ended.
-var LiveStop = Method[StopLiveRequest, StopLiveResponse]{MethodInfo{Name: "Live.Stop", Always: true}}
-
-// LiveList returns a conversation's active live locations. The caller must be a member. Treat any live
-// location that is not listed as ended. Signals can be lost, so call List after every reconnect, and
-// once a minute while a live location is on screen.
-var LiveList = Method[ListLiveRequest, ListLiveResponse]{MethodInfo{Name: "Live.List", Query: true}}
-
-// LiveOwn lists the conversations in which the caller is sharing a live location.
-var LiveOwn = Method[OwnLiveRequest, OwnLiveResponse]{MethodInfo{Name: "Live.Own", Query: true}}
-
 // ModesSetDiscreet turns the caller's discreet mode on or off in a conversation. A discreet member neither
 // sends nor sees read receipts and typing indicators there, regardless of Receipts.SetSharing. Any
 // member can call it, and other members are not notified.
@@ -1424,352 +668,6 @@ var ModesSetDiscreet = Method[SetDiscreetRequest, SetDiscreetResponse]{MethodInf
 // In a direct conversation, each user has their own setting, and protection applies while either is on.
 // The caller's setting does not affect a peer who has not replied yet or had already blocked the caller.
 var ModesSetProtected = Method[SetProtectedRequest, SetProtectedResponse]{MethodInfo{Name: "Modes.SetProtected"}}
-
-// InterestsSet replaces the caller's tags. Unless the list is empty, the caller must be an adult who has
-// consented to the purpose "interests" (`interests_consent_required`). To limit guessing, a user can add
-// only `interests_per_day` tags per day (`interests_daily_limit`).
-var InterestsSet = Method[SetInterestsRequest, SetInterestsResponse]{MethodInfo{Name: "Interests.Set"}}
-
-// InterestsPause turns interest matching off or back on. While it is paused, the caller's tags are kept but not
-// used, and the caller's Nearby.Find results are sorted by distance.
-var InterestsPause = Method[PauseInterestsRequest, PauseInterestsResponse]{MethodInfo{Name: "Interests.Pause"}}
-
-// InterestsGet returns the caller's tags and whether matching is paused.
-var InterestsGet = Method[GetInterestsRequest, GetInterestsResponse]{MethodInfo{Name: "Interests.Get", Query: true}}
-
-// NearbyShow makes the caller visible to nearby users, immediately and for a limited time. Call it only at the
-// user's request; calling it automatically on entering a cell would reveal when the user crossed the
-// border.
-//
-// The caller must be an adult (`nearby_adults_only`) who has consented to the purpose "nearby"
-// (`nearby_consent_required`). Calls that set a cell are limited by `nearby_shows_per_day`
-// (`nearby_daily_limit`).
-var NearbyShow = Method[ShowNearbyRequest, ShowNearbyResponse]{MethodInfo{Name: "Nearby.Show"}}
-
-// NearbyMove reports that the caller is in a new cell. Other users see the change at the caller's next
-// scheduled update, which runs every 15 minutes for the smallest areas and up to every 2 hours for
-// districts.
-//
-// Only the device that called Show may call it (`location_on_other_device`). It fails with
-// `nearby_sharing_ended` if the caller is not visible.
-var NearbyMove = Method[MoveNearbyRequest, MoveNearbyResponse]{MethodInfo{Name: "Nearby.Move"}}
-
-// NearbyHide immediately removes the caller from all nearby results. It has no effect if the caller is already
-// hidden.
-var NearbyHide = Method[HideNearbyRequest, HideNearbyResponse]{MethodInfo{Name: "Nearby.Hide", Always: true}}
-
-// NearbyState reports whether the caller is visible to nearby users, and in which area.
-var NearbyState = Method[NearbyStateRequest, NearbyStateResponse]{MethodInfo{Name: "Nearby.State", Query: true}}
-
-// NearbyFind returns a page of the visible users around the caller's area. The caller must also be visible
-// (`nearby_visibility_required`), and both users must allow SEE_NEARBY. Results are capped at
-// `nearby_people`, so in a crowded area one user may see another without being seen. The caller's stored
-// filters apply after this cap (see SetFilters).
-var NearbyFind = Method[FindNearbyRequest, FindNearbyResponse]{MethodInfo{Name: "Nearby.Find", Query: true}}
-
-// NearbyRecheck reports which users on a page of Find are no longer listed, for example because they have
-// hidden. Call it every few seconds while the list is on screen; it runs no search and uses no daily quota.
-// It fails with `nearby_list_expired` after the caller's area or duration changes.
-var NearbyRecheck = Method[RecheckNearbyRequest, RecheckNearbyResponse]{MethodInfo{Name: "Nearby.Recheck", Query: true}}
-
-// NearbySetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who
-// can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn.
-var NearbySetFilters = Method[SetNearbyFiltersRequest, SetNearbyFiltersResponse]{MethodInfo{Name: "Nearby.SetFilters"}}
-
-// NearbyGetFilters returns the caller's filters.
-var NearbyGetFilters = Method[GetNearbyFiltersRequest, GetNearbyFiltersResponse]{MethodInfo{Name: "Nearby.GetFilters", Query: true}}
-
-// PagesOpen returns the ID of the caller's page, creating the page if necessary.
-var PagesOpen = Method[OpenPageRequest, OpenPageResponse]{MethodInfo{Name: "Pages.Open"}}
-
-// PagesGet reports whether the caller follows a user or has requested to.
-var PagesGet = Method[GetPageRequest, GetPageResponse]{MethodInfo{Name: "Pages.Get", Query: true}}
-
-// PagesFollow makes the caller a follower of a user, or sends a follow request if the user's privacy settings
-// require approval. A removed follower always needs approval. It does nothing if the caller already
-// follows the user.
-//
-// Requests count toward `max_requests_per_day` (`daily_follow_request_limit_reached`). It fails with
-// `cannot_follow_blocked_user` if the caller has blocked the user.
-var PagesFollow = Method[FollowRequest, FollowResponse]{MethodInfo{Name: "Pages.Follow"}}
-
-// PagesUnfollow stops following a user, or cancels the caller's follow request. It is idempotent.
-var PagesUnfollow = Method[UnfollowRequest, UnfollowResponse]{MethodInfo{Name: "Pages.Unfollow"}}
-
-// PagesRequests lists the pending requests to follow the caller.
-var PagesRequests = Method[ListFollowRequestsRequest, ListFollowRequestsResponse]{MethodInfo{Name: "Pages.Requests", Query: true}}
-
-// PagesAccept approves a request to follow the caller. It fails with `request_not_found` if the request is no
-// longer pending.
-var PagesAccept = Method[AcceptFollowerRequest, AcceptFollowerResponse]{MethodInfo{Name: "Pages.Accept"}}
-
-// PagesDecline declines a request to follow the caller, without notifying the sender. Later requests from
-// that user are silently dropped.
-var PagesDecline = Method[DeclineFollowerRequest, DeclineFollowerResponse]{MethodInfo{Name: "Pages.Decline"}}
-
-// PagesRemove removes one of the caller's followers. The page disappears from that user's chat list.
-var PagesRemove = Method[RemoveFollowerRequest, RemoveFollowerResponse]{MethodInfo{Name: "Pages.Remove"}}
-
-// PagesFollowers lists a user's followers. It fails with `follows_hidden` unless the user's SEE_FOLLOWS
-// privacy setting allows the caller. In another user's list, followers who hide their own follows are
-// omitted, so a page of results can be short or empty.
-var PagesFollowers = Method[ListFollowersRequest, ListFollowersResponse]{MethodInfo{Name: "Pages.Followers", Query: true}}
-
-// PagesFollowed lists the users that a user follows. The privacy rules of Followers apply.
-var PagesFollowed = Method[ListFollowedRequest, ListFollowedResponse]{MethodInfo{Name: "Pages.Followed", Query: true}}
-
-// PaymentsForm returns an invoice with its payment provider and the caller's saved details.
-var PaymentsForm = Method[PaymentFormRequest, PaymentFormResponse]{MethodInfo{Name: "Payments.Form", Query: true}}
-
-// PaymentsBegin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the
-// invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the
-// address to the bot, which has 10 seconds to offer shipping options.
-var PaymentsBegin = Method[BeginPaymentRequest, BeginPaymentResponse]{MethodInfo{Name: "Payments.Begin"}}
-
-// PaymentsCheckout returns the provider's page for an order that is READY. The page is valid for 30 minutes, and
-// a retry returns the same page.
-//
-// HTTP only.
-var PaymentsCheckout = Method[PaymentCheckoutRequest, PaymentCheckoutResponse]{MethodInfo{Name: "Payments.Checkout", HTTPOnly: true}}
-
-// PaymentsGetOrder returns one of the caller's orders. An order is deleted 24 hours after it ends.
-var PaymentsGetOrder = Method[GetPaymentOrderRequest, GetPaymentOrderResponse]{MethodInfo{Name: "Payments.GetOrder", Query: true}}
-
-// PaymentsSaved returns the caller's saved details, and the providers that may store their cards.
-var PaymentsSaved = Method[SavedPaymentDataRequest, SavedPaymentDataResponse]{MethodInfo{Name: "Payments.Saved", Always: true, Query: true}}
-
-// PaymentsForget deletes the caller's saved details, cancels their unpaid orders, and asks each provider to delete
-// their cards. Saved shows the progress.
-var PaymentsForget = Method[ForgetPaymentDataRequest, ForgetPaymentDataResponse]{MethodInfo{Name: "Payments.Forget", Always: true}}
-
-// PaymentsSetProvider connects the caller's bot to a Stripe account. An empty key disconnects it.
-var PaymentsSetProvider = Method[SetPaymentProviderRequest, PaymentProviderInfo]{MethodInfo{Name: "Payments.SetProvider"}}
-
-// PaymentsGetProvider returns the payment settings of the caller's bot, without its secrets.
-var PaymentsGetProvider = Method[GetPaymentProviderRequest, PaymentProviderInfo]{MethodInfo{Name: "Payments.GetProvider", Query: true}}
-
-// PinsPin pins a message and emits Pinned. The caller needs the PIN right, which both users of a direct
-// conversation have. Pinning a message again has no effect. It fails with `too_many_pins` beyond
-// `max_pins`.
-var PinsPin = Method[PinRequest, PinResponse]{MethodInfo{Name: "Pins.Pin"}}
-
-// PinsUnpin unpins one message or all messages, and emits Unpinned. The caller needs the PIN right.
-var PinsUnpin = Method[UnpinRequest, UnpinResponse]{MethodInfo{Name: "Pins.Unpin"}}
-
-// PinsList returns the pinned messages that the caller can see, newest message first. Current and former
-// members can call it.
-var PinsList = Method[ListPinsRequest, ListPinsResponse]{MethodInfo{Name: "Pins.List", Query: true}}
-
-// PlacesPut adds a group or channel to the map, or moves it. The caller must be an admin. Anyone must be able
-// to join the conversation (`place_not_open`), and a group must have `history_hidden` set
-// (`place_history_visible`). The place counts toward the caller's `places_per_person` limit
-// (`too_many_places`), but other users cannot see who added it.
-//
-// The place is removed if any of these conditions stops holding, if the caller loses access to the map,
-// or if the conversation is dissolved. It is never restored automatically. Clients should show members
-// that their group is on the map.
-var PlacesPut = Method[PutPlaceRequest, PutPlaceResponse]{MethodInfo{Name: "Places.Put"}}
-
-// PlacesRemove takes a conversation off the map. Any admin may call it. It has no effect if the conversation
-// is not on the map.
-var PlacesRemove = Method[RemovePlaceRequest, RemovePlaceResponse]{MethodInfo{Name: "Places.Remove"}}
-
-// PlacesGet returns a conversation's location. It is available to members and to any user who can use the map.
-var PlacesGet = Method[GetPlaceRequest, GetPlaceResponse]{MethodInfo{Name: "Places.Get", Query: true}}
-
-// PlacesAround returns a page of the places in a district. The caller must be an adult (`places_adults_only`),
-// but does not need to be visible in Nearby. To find the closest places without revealing an exact
-// position, query the user's district and its neighbors, then sort by distance on the device.
-var PlacesAround = Method[AroundPlacesRequest, AroundPlacesResponse]{MethodInfo{Name: "Places.Around", Query: true}}
-
-// PlacesOwn lists the conversations that the caller has put on the map. It fails with `places_disabled` or
-// `places_adults_only` if the caller cannot use the map.
-var PlacesOwn = Method[OwnPlacesRequest, OwnPlacesResponse]{MethodInfo{Name: "Places.Own", Query: true}}
-
-// PostsList returns the posts in a tribe or on a page that the caller can read, newest first.
-var PostsList = Method[ListPostsRequest, ListPostsResponse]{MethodInfo{Name: "Posts.List", Query: true}}
-
-// PostsOfPerson lists the posts on a user's page. It works like List, but takes a user ID instead of the
-// page's ID.
-var PostsOfPerson = Method[PostsOfPersonRequest, ListPostsResponse]{MethodInfo{Name: "Posts.OfPerson", Query: true}}
-
-// PostsGet returns a post. It fails with `post_not_found` if the post does not exist or the caller cannot
-// read it.
-var PostsGet = Method[GetPostRequest, GetPostResponse]{MethodInfo{Name: "Posts.Get", Query: true}}
-
-// PostsAudience returns the audiences that the caller can choose for a new post, and the size of each.
-// Clients should show this before the user publishes.
-var PostsAudience = Method[PostAudienceRequest, PostAudienceResponse]{MethodInfo{Name: "Posts.Audience", Query: true}}
-
-// PostsChange updates a post's audience, or turns its comments on or off. Only the author can change the
-// audience, which cannot be widened once the post has comments. The author and moderators can turn
-// comments off. If a moderator did so, only a moderator can turn them back on.
-var PostsChange = Method[ChangePostRequest, ChangePostResponse]{MethodInfo{Name: "Posts.Change"}}
-
-// PostsView records that the caller has seen up to 20 posts. Each user, member or not, is counted once per
-// post.
-//
-// Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is
-// counted if the caller has turned off read receipts, globally or for this conversation, or has blocked
-// the user who added them.
-var PostsView = Method[ViewPostsRequest, ViewPostsResponse]{MethodInfo{Name: "Posts.View"}}
-
-// PresenceSetStatus sets the status text that is shown with the caller's presence, and sends StatusChanged to
-// the caller's devices. It fails with `status_too_long` beyond `max_status_chars`.
-var PresenceSetStatus = Method[SetStatusRequest, SetStatusResponse]{MethodInfo{Name: "Presence.SetStatus"}}
-
-// PreviewsFetch returns the title, description and image of a web page. The image is stored as one of the
-// caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each
-// limited to 5 seconds, 2 MiB and 3 redirects.
-//
-// It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with
-// `too_many_link_previews` beyond 30 calls per minute, or 3 at once.
-//
-// HTTP only.
-var PreviewsFetch = Method[FetchPreviewRequest, FetchPreviewResponse]{MethodInfo{Name: "Previews.Fetch", HTTPOnly: true}}
-
-// PreviewsSet adds or removes the preview of one of the caller's text messages. It emits MessageEdited, but
-// does not change `edited_at`. Use it when a message is sent before Fetch returns.
-//
-// A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a
-// minute after the message was sent or edited.
-var PreviewsSet = Method[SetPreviewRequest, SetPreviewResponse]{MethodInfo{Name: "Previews.Set"}}
-
-// PreviewsSettings reports whether the server fetches previews for the caller.
-var PreviewsSettings = Method[PreviewSettingsRequest, PreviewSettingsResponse]{MethodInfo{Name: "Previews.Settings", Query: true}}
-
-// PreviewsSetEnabled turns Fetch on or off for all of the caller's devices. The caller still sees the previews
-// that other users send.
-var PreviewsSetEnabled = Method[SetPreviewsEnabledRequest, SetPreviewsEnabledResponse]{MethodInfo{Name: "Previews.SetEnabled"}}
-
-// PrivacyGet returns the caller's privacy setting for every action.
-var PrivacyGet = Method[GetPrivacyRequest, GetPrivacyResponse]{MethodInfo{Name: "Privacy.Get", Query: true}}
-
-// PrivacySet sets the audience for an action, and keeps its exceptions. For users under 16, an audience wider
-// than CONTACTS fails with `audience_restricted_for_minors`.
-var PrivacySet = Method[SetPrivacyRequest, SetPrivacyResponse]{MethodInfo{Name: "Privacy.Set"}}
-
-// PrivacySetException allows or denies an action for specific users regardless of its audience, or removes such
-// exceptions. One call atomically changes up to `max_privacy_changes` users. It fails with
-// `too_many_privacy_exceptions` if the action would exceed `max_privacy_exceptions`.
-var PrivacySetException = Method[SetPrivacyExceptionRequest, SetPrivacyExceptionResponse]{MethodInfo{Name: "Privacy.SetException"}}
-
-// PrivacyExceptions returns a page of the caller's exceptions for an action.
-var PrivacyExceptions = Method[PrivacyExceptionsRequest, PrivacyExceptionsResponse]{MethodInfo{Name: "Privacy.Exceptions", Query: true}}
-
-// PrivacyExplain returns which actions the caller's settings allow for a user or audience, and the rule behind
-// each decision.
-var PrivacyExplain = Method[ExplainPrivacyRequest, ExplainPrivacyResponse]{MethodInfo{Name: "Privacy.Explain", Query: true}}
-
-// PrivacyBlock blocks a user without notifying them, and ends any friendship with them. Existing messages stay
-// readable for both users, but if the blocked user edits a message, its content is hidden from the
-// caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached
-// `max_blocked`.
-var PrivacyBlock = Method[BlockRequest, BlockResponse]{MethodInfo{Name: "Privacy.Block"}}
-
-// PrivacyUnblock unblocks a user. It is idempotent, and fails with `too_many_unblocks` after `max_blocked`
-// unblocks in a day.
-var PrivacyUnblock = Method[UnblockRequest, UnblockResponse]{MethodInfo{Name: "Privacy.Unblock"}}
-
-// PrivacyBlocked returns a page of the users that the caller has blocked.
-var PrivacyBlocked = Method[ListBlockedRequest, ListBlockedResponse]{MethodInfo{Name: "Privacy.Blocked", Query: true}}
-
-// ProfilesChange updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a
-// first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
-var ProfilesChange = Method[ChangeProfileRequest, ChangeProfileResponse]{MethodInfo{Name: "Profiles.Change"}}
-
-// ProfilesClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive.
-// Unless `relaxed_usernames` is set, they have 5 to 32 letters, digits and underscores, and start with a
-// letter. It fails with `username_taken` if another user or a public chat has the username.
-var ProfilesClaimName = Method[ClaimNameRequest, ClaimNameResponse]{MethodInfo{Name: "Profiles.ClaimName"}}
-
-// ProfilesDropName removes the caller's username. The username stays reserved for the caller for 30 minutes,
-// after which anyone can claim it.
-var ProfilesDropName = Method[DropNameRequest, DropNameResponse]{MethodInfo{Name: "Profiles.DropName"}}
-
-// ProfilesFind returns the ID of the user or public chat with a username. Any user may call it. It fails with
-// `username_not_found` if the username is unused, or if it belongs to a minor and the caller is an adult
-// stranger.
-var ProfilesFind = Method[FindNameRequest, FindNameResponse]{MethodInfo{Name: "Profiles.Find", Query: true}}
-
-// PushGet returns the supported push providers, the caller's notification settings, and whether the calling
-// device is registered.
-var PushGet = Method[GetPushRequest, GetPushResponse]{MethodInfo{Name: "Push.Get", Query: true}}
-
-// PushRegister stores a push token for the calling device, replacing any previous token. It fails with
-// `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if
-// the provider is not configured.
-//
-// The token is deleted when:
-//   - the device signs in again, is signed out or is forgotten
-//   - another device or account registers the same token
-//   - the user withdraws consent
-//   - the provider reports that the token is invalid
-//   - it has not been registered again within `push_token_ttl` (270 days by default)
-var PushRegister = Method[RegisterPushRequest, RegisterPushResponse]{MethodInfo{Name: "Push.Register"}}
-
-// PushUnregister deletes the calling device's push token, if it has one.
-var PushUnregister = Method[UnregisterPushRequest, UnregisterPushResponse]{MethodInfo{Name: "Push.Unregister", Always: true}}
-
-// PushSetSettings replaces the caller's notification settings, which apply to all of the caller's devices.
-// To mute a single conversation, use Dialogs.SetMuted.
-var PushSetSettings = Method[SetPushSettingsRequest, SetPushSettingsResponse]{MethodInfo{Name: "Push.SetSettings"}}
-
-// PushSetForeground reports whether the app is in the foreground on this device. Call it whenever the app is
-// shown or hidden, and every 45 seconds while it is shown, even on a device without a push token.
-//
-// After `foreground: true`, notifications for all of the user's devices are held for up to a minute. The
-// next call discards them, since the user was active. If there is no further call, or the user goes
-// offline, they are delivered.
-//
-// Each call also retracts notifications for messages that the user has read from the user's other
-// devices. Browsers are excluded, because they penalize pushes that display nothing. The app must clear
-// notifications on the calling device itself.
-var PushSetForeground = Method[SetForegroundRequest, SetForegroundResponse]{MethodInfo{Name: "Push.SetForeground"}}
-
-// PushSetNotifyAll sets whether the caller is notified of every message in a large conversation. By default,
-// large conversations push only mentions. The caller must be a member.
-var PushSetNotifyAll = Method[SetNotifyAllRequest, SetNotifyAllResponse]{MethodInfo{Name: "Push.SetNotifyAll"}}
-
-// PushGetNotifyAll returns the caller's SetNotifyAll setting for a conversation.
-var PushGetNotifyAll = Method[GetNotifyAllRequest, GetNotifyAllResponse]{MethodInfo{Name: "Push.GetNotifyAll", Query: true}}
-
-// ReactionsReact replaces the caller's reactions to a message. It emits Reacted, except in a tribe. The caller
-// needs the REACT right, but any member can remove all of their reactions. Tribe posts and comments
-// accept only a like (❤️).
-//
-// It fails with `too_many_reactions` beyond `max_reactions_by_user`, and with
-// `too_many_distinct_reactions` beyond `max_reactions_by_message`.
-var ReactionsReact = Method[ReactRequest, ReactResponse]{MethodInfo{Name: "Reactions.React"}}
-
-// ReactionsList returns the reaction counts and the caller's own reactions for up to `history_page` messages.
-// Current and former members can call it.
-var ReactionsList = Method[ListReactionsRequest, ListReactionsResponse]{MethodInfo{Name: "Reactions.List", Query: true}}
-
-// ReactionsActors returns a page of the users who reacted to a message. In a channel, only admins can call it
-// (`subscribers_hidden`), and in a tribe, only the post's author (`post_reactors_hidden`). It is not
-// available for comments (`comment_reactors_hidden`).
-var ReactionsActors = Method[ReactionActorsRequest, ReactionActorsResponse]{MethodInfo{Name: "Reactions.Actors", Query: true}}
-
-// RemindersSet creates or reschedules a reminder for a message that the caller can read. When it is due, the
-// caller's devices receive one ReminderDue event and a push notification. It fails with
-// `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be
-// deleted first.
-var RemindersSet = Method[SetReminderRequest, SetReminderResponse]{MethodInfo{Name: "Reminders.Set"}}
-
-// RemindersCancel deletes one of the caller's reminders, whether pending or due. It succeeds even if the reminder
-// does not exist.
-var RemindersCancel = Method[CancelReminderRequest, CancelReminderResponse]{MethodInfo{Name: "Reminders.Cancel"}}
-
-// RemindersList returns all of the caller's reminders, earliest first. Due reminders are kept for `reminder_ttl`.
-var RemindersList = Method[ListRemindersRequest, ListRemindersResponse]{MethodInfo{Name: "Reminders.List", Query: true}}
-
-// ReportsSend reports a message, post, comment, album item, conversation or user that the caller can see, and copies
-// it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not
-// told who sent the report.
-//
-// A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`).
-var ReportsSend = Method[SendReportRequest, SendReportResponse]{MethodInfo{Name: "Reports.Send"}}
 
 // RoomsCreate creates a room owned by the caller. Any user may call it.
 var RoomsCreate = Method[CreateRoomRequest, CreateRoomResponse]{MethodInfo{Name: "Rooms.Create"}}
@@ -1829,58 +727,486 @@ var RoomsSetAttribute = Method[SetRoomAttributeRequest, SetRoomAttributeResponse
 // call it.
 var RoomsAttributes = Method[RoomAttributesRequest, RoomAttributesResponse]{MethodInfo{Name: "Rooms.Attributes", Query: true}}
 
-// SanctionsList returns the caller's sanctions: active ones first, then newest first. It never identifies a
-// reporter or a reviewer.
-var SanctionsList = Method[ListSanctionsRequest, ListSanctionsResponse]{MethodInfo{Name: "Sanctions.List", Always: true, Query: true}}
-
-// SanctionsAppeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the
-// sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision.
-var SanctionsAppeal = Method[AppealSanctionRequest, AppealSanctionResponse]{MethodInfo{Name: "Sanctions.Appeal", Always: true}}
-
-// SanctionsHistory lists the sanctions of the user that a case is about. The case must be in the moderation queue,
-// and the caller must have claimed it.
-var SanctionsHistory = Method[SanctionHistoryRequest, ListSanctionsResponse]{MethodInfo{Name: "Sanctions.History", Query: true}}
-
-// SanctionsLift undoes one of the sanctions that History returns, without an appeal. The case can be closed.
-var SanctionsLift = Method[LiftSanctionRequest, LiftSanctionResponse]{MethodInfo{Name: "Sanctions.Lift"}}
-
 // SavedMessagesOpen returns the caller's saved messages chat. The first call creates it and adds it to the chat list.
 // Use Messages.Send to write a note, and Messages.Forward to save a message. `edit_window` does not apply
 // to notes.
 var SavedMessagesOpen = Method[OpenSavedMessagesRequest, OpenSavedMessagesResponse]{MethodInfo{Name: "SavedMessages.Open"}}
 
-// SearchMessages searches the messages, posts and comments in all of the caller's chats, newest first.
-// Matching comments are listed directly before their post. It fails with `search_query_required` if the
-// filter has no words, author or kind.
+// AlbumsCreate publishes an empty album. It requires the SEND and ADD_TO_ALBUMS rights.
+var AlbumsCreate = Method[CreateAlbumRequest, CreateAlbumResponse]{MethodInfo{Name: "Albums.Create"}}
+
+// AlbumsChange updates an album's title, cover or sharing setting. Only the album's creator can call it; other
+// users get `not_album_creator`.
+var AlbumsChange = Method[ChangeAlbumRequest, ChangeAlbumResponse]{MethodInfo{Name: "Albums.Change"}}
+
+// AlbumsList returns the albums in a tribe or on a page that the caller can read, newest first.
+var AlbumsList = Method[ListAlbumsRequest, ListAlbumsResponse]{MethodInfo{Name: "Albums.List", Query: true}}
+
+// AlbumsGet returns an album. It fails with `album_not_found` if the album does not exist or the caller cannot
+// read it.
+var AlbumsGet = Method[GetAlbumRequest, GetAlbumResponse]{MethodInfo{Name: "Albums.Get", Query: true}}
+
+// AlbumsItems returns the album items that are visible to the caller, oldest first.
+var AlbumsItems = Method[AlbumItemsRequest, AlbumItemsResponse]{MethodInfo{Name: "Albums.Items", Query: true}}
+
+// AlbumsAdd adds images and videos that the caller has uploaded to an album. It requires the ADD_TO_ALBUMS
+// right, and the album must be shared or created by the caller. Once an album contains items from other
+// users, its audience cannot be widened.
 //
-// Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each
-// tribe or page are searched. Use Within to search the rest.
-var SearchMessages = Method[SearchMessagesRequest, SearchMessagesResponse]{MethodInfo{Name: "Search.Messages", Query: true}}
+// An album holds up to 500 items (`album_full`), and each user other than its creator can add up to 100.
+// A file cannot be added again if another user removed it, or if it was removed after a removal request
+// (`album_file_banned`).
+var AlbumsAdd = Method[AddToAlbumRequest, AddToAlbumResponse]{MethodInfo{Name: "Albums.Add"}}
 
-// SearchWithin searches a single conversation that the caller can read. For a tribe or page, it covers both
-// posts and comments. Results are ordered as in Messages.
-var SearchWithin = Method[SearchWithinRequest, SearchMessagesResponse]{MethodInfo{Name: "Search.Within", Query: true}}
+// AlbumsCaption sets or clears an item's caption. Only the item's uploader can call it.
+var AlbumsCaption = Method[CaptionAlbumItemRequest, CaptionAlbumItemResponse]{MethodInfo{Name: "Albums.Caption"}}
 
-// SearchNames searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any
-// other user is found only by exact username, or with MemberDirectory.Search.
-var SearchNames = Method[SearchNamesRequest, SearchNamesResponse]{MethodInfo{Name: "Search.Names", Query: true}}
+// AlbumsRemove deletes an item from an album. The album's creator and moderators can remove any item.
+// Uploaders can remove their own items, even after leaving.
+var AlbumsRemove = Method[RemoveAlbumItemRequest, RemoveAlbumItemResponse]{MethodInfo{Name: "Albums.Remove"}}
 
-// SearchMembers searches the members of a group, channel or tribe by name. It finds only members whom
-// Groups.Members lists for the caller.
-var SearchMembers = Method[SearchMembersRequest, SearchMembersResponse]{MethodInfo{Name: "Search.Members", Query: true}}
+// FavouritesSet adds a post to the caller's favorites, moves it to another folder, or removes it. It fails with
+// `too_many_favorites` if the caller already has 500.
+var FavouritesSet = Method[SetFavouriteRequest, SetFavouriteResponse]{MethodInfo{Name: "Favourites.Set"}}
 
-// SearchFrequent returns the users and groups that the caller messages most. Recent messages count more: a
-// message's weight decays to about a third in 4 weeks. The list is computed on each call and never
-// stored.
-var SearchFrequent = Method[FrequentRequest, FrequentResponse]{MethodInfo{Name: "Search.Frequent", Query: true}}
+// FavouritesList returns all of the caller's favorites, newest first.
+var FavouritesList = Method[ListFavouritesRequest, ListFavouritesResponse]{MethodInfo{Name: "Favourites.List", Query: true}}
 
-// SearchSetFrequent turns the caller's lists of frequent chats and inline bots on or off. After they are turned
-// back on, only new messages count.
-var SearchSetFrequent = Method[SetFrequentRequest, SetFrequentResponse]{MethodInfo{Name: "Search.SetFrequent"}}
+// BrowsingRecordMethod adds a post or tribe to the caller's history, unless the history is paused. The 300 most recent
+// entries are kept, and each expires after `browsing_ttl`.
+var BrowsingRecordMethod = Method[RecordBrowsingRequest, RecordBrowsingResponse]{MethodInfo{Name: "Browsing.Record"}}
 
-// SearchForgetFrequent removes a chat from the caller's list of frequent chats. The chat can reappear if the
-// caller sends new messages to it.
-var SearchForgetFrequent = Method[ForgetFrequentRequest, ForgetFrequentResponse]{MethodInfo{Name: "Search.ForgetFrequent"}}
+// BrowsingList returns the caller's entire history, most recently viewed first.
+var BrowsingList = Method[ListBrowsedRequest, ListBrowsedResponse]{MethodInfo{Name: "Browsing.List", Query: true}}
+
+// BrowsingPause pauses or resumes the caller's history. Existing entries are kept.
+var BrowsingPause = Method[PauseBrowsingRequest, PauseBrowsingResponse]{MethodInfo{Name: "Browsing.Pause"}}
+
+// BrowsingDelete removes one entry from the caller's history, or clears the history.
+var BrowsingDelete = Method[DeleteBrowsedRequest, DeleteBrowsedResponse]{MethodInfo{Name: "Browsing.Delete"}}
+
+// CommentsOpen returns the ID of a post's thread, creating the thread if necessary. It is idempotent. It fails
+// with `post_not_found` if the caller cannot read the post.
+var CommentsOpen = Method[OpenThreadRequest, OpenThreadResponse]{MethodInfo{Name: "Comments.Open"}}
+
+// CommentsList returns a page of a post's top-level comments, or of the replies to one comment. It fails with
+// `post_not_found` if the caller cannot read the post.
+var CommentsList = Method[ListCommentsRequest, ListCommentsResponse]{MethodInfo{Name: "Comments.List", Query: true}}
+
+// NoticesList returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`.
+var NoticesList = Method[ActivityRequest, ActivityResponse]{MethodInfo{Name: "Notices.List", Query: true}}
+
+// NoticesMarkSeen marks the caller's notices as read.
+var NoticesMarkSeen = Method[MarkActivitySeenRequest, MarkActivitySeenResponse]{MethodInfo{Name: "Notices.MarkSeen"}}
+
+// NoticesListPeople returns the caller's notices about friends, followers and contacts, newest first. The server
+// keeps up to 20 of each kind, each for `activity_ttl`.
+//
+// To limit spam, a user receives about 20 notices of one kind per day at most, and one of each kind per
+// week about the same person. Use Friends.Requests and the Pages service for the complete lists.
+var NoticesListPeople = Method[ListPersonNoticesRequest, ListPersonNoticesResponse]{MethodInfo{Name: "Notices.ListPeople", Query: true}}
+
+// NoticesMarkPeopleSeen marks the notices that ListPeople returns as read.
+var NoticesMarkPeopleSeen = Method[MarkPersonNoticesSeenRequest, MarkPersonNoticesSeenResponse]{MethodInfo{Name: "Notices.MarkPeopleSeen"}}
+
+// MeetupsCreate publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights.
+// Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups
+// are canceled.
+var MeetupsCreate = Method[CreateMeetupRequest, CreateMeetupResponse]{MethodInfo{Name: "Meetups.Create"}}
+
+// MeetupsGet returns one date of a meetup. It fails with `post_not_found` if the meetup does not exist or the
+// caller cannot read it.
+var MeetupsGet = Method[GetMeetupRequest, GetMeetupResponse]{MethodInfo{Name: "Meetups.Get", Query: true}}
+
+// MeetupsList returns a tribe's upcoming and ongoing meetup dates that the caller can read, earliest first.
+var MeetupsList = Method[ListMeetupsRequest, ListMeetupsResponse]{MethodInfo{Name: "Meetups.List", Query: true}}
+
+// MeetupsMine returns the caller's next 50 meetup dates across all their tribes. It includes dates that they
+// organize, and dates for which their RSVP is GOING, MAYBE or WAITING.
+var MeetupsMine = Method[MyMeetupsRequest, MyMeetupsResponse]{MethodInfo{Name: "Meetups.Mine", Query: true}}
+
+// MeetupsChange updates a meetup's details for all its dates. Only the organizer can call it. New seats are
+// assigned to the waitlist, and `seats` cannot be less than the number already taken. Attendees are
+// notified if the area or address changes.
+var MeetupsChange = Method[ChangeMeetupRequest, ChangeMeetupResponse]{MethodInfo{Name: "Meetups.Change"}}
+
+// MeetupsMove reschedules one date of a meetup and notifies its attendees. Only the organizer can call it. The
+// date must stay between the previous and next dates. RSVPs are kept.
+var MeetupsMove = Method[MoveMeetupRequest, MoveMeetupResponse]{MethodInfo{Name: "Meetups.Move"}}
+
+// MeetupsCancel permanently cancels one date or all remaining dates of a meetup, and notifies the attendees.
+// Only the organizer and moderators can call it.
+var MeetupsCancel = Method[CancelMeetupRequest, CancelMeetupResponse]{MethodInfo{Name: "Meetups.Cancel"}}
+
+// MeetupsAnswer sets or withdraws the caller's RSVP for a date. The caller must be a member of the tribe.
+//
+// GOING reserves seats for the caller and their guests, or adds them to the waitlist. The waitlist is
+// strictly first come, first served: if the first user needs three seats and only two are free, those
+// two stay empty. Adding guests to an existing reservation fails, and leaves it unchanged, if there are
+// too few seats or the waitlist is not empty.
+//
+// An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the
+// post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone
+// they know.
+var MeetupsAnswer = Method[AnswerMeetupRequest, AnswerMeetupResponse]{MethodInfo{Name: "Meetups.Answer"}}
+
+// MeetupsAttendees lists the users with a given RSVP state, in the order in which they responded. The organizer
+// sees everyone. Other members can list only GOING and MAYBE, and do not see `unlisted` users, users who
+// hide their profile from them, or minors who do not know them.
+var MeetupsAttendees = Method[MeetupAttendeesRequest, MeetupAttendeesResponse]{MethodInfo{Name: "Meetups.Attendees", Query: true}}
+
+// MeetupsRemoveAttendee removes a user from a date's attendees or waitlist. Only the organizer can call it. The
+// user cannot RSVP to that date again until the organizer calls it with `undo`.
+var MeetupsRemoveAttendee = Method[RemoveAttendeeRequest, RemoveAttendeeResponse]{MethodInfo{Name: "Meetups.RemoveAttendee"}}
+
+// MeetupsCheckIn marks an attendee who has a seat as arrived. Only the organizer can call it, from 12 hours
+// before the date starts until it ends.
+var MeetupsCheckIn = Method[CheckInRequest, CheckInResponse]{MethodInfo{Name: "Meetups.CheckIn"}}
+
+// MeetupsDownload returns a meetup's dates as an iCalendar file (RFC 5545). The file is a snapshot; use
+// Calendars for a feed that stays up to date.
+var MeetupsDownload = Method[DownloadMeetupRequest, DownloadMeetupResponse]{MethodInfo{Name: "Meetups.Download", Query: true}}
+
+// CalendarsOpen creates a calendar feed. Call List to get its URL. If the feed already exists, it gets a
+// new URL and the old one stops working.
+var CalendarsOpen = Method[OpenCalendarRequest, OpenCalendarResponse]{MethodInfo{Name: "Calendars.Open"}}
+
+// CalendarsList returns the caller's calendar feeds.
+var CalendarsList = Method[ListCalendarsRequest, ListCalendarsResponse]{MethodInfo{Name: "Calendars.List", Query: true}}
+
+// CalendarsClose deletes one of the caller's calendar feeds, so that its URL stops working.
+var CalendarsClose = Method[CloseCalendarRequest, CloseCalendarResponse]{MethodInfo{Name: "Calendars.Close", Always: true}}
+
+// DiscoveryFind returns the items that match all filters in the request, roughly ordered from most to fewest
+// members. A search for the kind MEETUP is ordered by date instead. A request without filters returns
+// everything except pages.
+//
+// Minors can search only for tribes, groups and channels, and cannot filter by district
+// (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off.
+var DiscoveryFind = Method[DiscoverRequest, DiscoverResponse]{MethodInfo{Name: "Discovery.Find"}}
+
+// DiscoveryRecommend suggests tribes that the caller has not joined, along with public posts and meetups, and
+// gives a reason for each. The caller must be an adult who has consented to the purpose
+// "recommendations". Suggestions are based on the caller's interests and on the tags and areas of the
+// caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of
+// the tribes in the caller's browsing history (Browsing.List).
+var DiscoveryRecommend = Method[RecommendRequest, RecommendResponse]{MethodInfo{Name: "Discovery.Recommend"}}
+
+// DiscoveryDismiss stops an item from being recommended to the caller again. Dismissing a tribe also dismisses
+// its posts and meetups. The 500 most recent dismissals are kept until the caller withdraws consent.
+var DiscoveryDismiss = Method[DismissRecommendedRequest, DismissRecommendedResponse]{MethodInfo{Name: "Discovery.Dismiss"}}
+
+// DiscoverySetPage sets the tags and district under which the caller's page is listed. It requires consent to the
+// purpose "listed_page". Withdrawing that consent deletes both values.
+var DiscoverySetPage = Method[SetListedPageRequest, SetListedPageResponse]{MethodInfo{Name: "Discovery.SetPage"}}
+
+// DiscoveryGetPage returns the tags and district under which the caller's page is listed.
+var DiscoveryGetPage = Method[GetListedPageRequest, GetListedPageResponse]{MethodInfo{Name: "Discovery.GetPage", Query: true}}
+
+// FeedList returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller
+// has muted or hidden. New posts do not shift later pages.
+var FeedList = Method[ListFeedRequest, ListFeedResponse]{MethodInfo{Name: "Feed.List", Query: true}}
+
+// PagesOpen returns the ID of the caller's page, creating the page if necessary.
+var PagesOpen = Method[OpenPageRequest, OpenPageResponse]{MethodInfo{Name: "Pages.Open"}}
+
+// PagesGet reports whether the caller follows a user or has requested to.
+var PagesGet = Method[GetPageRequest, GetPageResponse]{MethodInfo{Name: "Pages.Get", Query: true}}
+
+// PagesFollow makes the caller a follower of a user, or sends a follow request if the user's privacy settings
+// require approval. A removed follower always needs approval. It does nothing if the caller already
+// follows the user.
+//
+// Requests count toward `max_requests_per_day` (`daily_follow_request_limit_reached`). It fails with
+// `cannot_follow_blocked_user` if the caller has blocked the user.
+var PagesFollow = Method[FollowRequest, FollowResponse]{MethodInfo{Name: "Pages.Follow"}}
+
+// PagesUnfollow stops following a user, or cancels the caller's follow request. It is idempotent.
+var PagesUnfollow = Method[UnfollowRequest, UnfollowResponse]{MethodInfo{Name: "Pages.Unfollow"}}
+
+// PagesRequests lists the pending requests to follow the caller.
+var PagesRequests = Method[ListFollowRequestsRequest, ListFollowRequestsResponse]{MethodInfo{Name: "Pages.Requests", Query: true}}
+
+// PagesAccept approves a request to follow the caller. It fails with `request_not_found` if the request is no
+// longer pending.
+var PagesAccept = Method[AcceptFollowerRequest, AcceptFollowerResponse]{MethodInfo{Name: "Pages.Accept"}}
+
+// PagesDecline declines a request to follow the caller, without notifying the sender. Later requests from
+// that user are silently dropped.
+var PagesDecline = Method[DeclineFollowerRequest, DeclineFollowerResponse]{MethodInfo{Name: "Pages.Decline"}}
+
+// PagesRemove removes one of the caller's followers. The page disappears from that user's chat list.
+var PagesRemove = Method[RemoveFollowerRequest, RemoveFollowerResponse]{MethodInfo{Name: "Pages.Remove"}}
+
+// PagesFollowers lists a user's followers. It fails with `follows_hidden` unless the user's SEE_FOLLOWS
+// privacy setting allows the caller. In another user's list, followers who hide their own follows are
+// omitted, so a page of results can be short or empty.
+var PagesFollowers = Method[ListFollowersRequest, ListFollowersResponse]{MethodInfo{Name: "Pages.Followers", Query: true}}
+
+// PagesFollowed lists the users that a user follows. The privacy rules of Followers apply.
+var PagesFollowed = Method[ListFollowedRequest, ListFollowedResponse]{MethodInfo{Name: "Pages.Followed", Query: true}}
+
+// PostsList returns the posts in a tribe or on a page that the caller can read, newest first.
+var PostsList = Method[ListPostsRequest, ListPostsResponse]{MethodInfo{Name: "Posts.List", Query: true}}
+
+// PostsOfPerson lists the posts on a user's page. It works like List, but takes a user ID instead of the
+// page's ID.
+var PostsOfPerson = Method[PostsOfPersonRequest, ListPostsResponse]{MethodInfo{Name: "Posts.OfPerson", Query: true}}
+
+// PostsGet returns a post. It fails with `post_not_found` if the post does not exist or the caller cannot
+// read it.
+var PostsGet = Method[GetPostRequest, GetPostResponse]{MethodInfo{Name: "Posts.Get", Query: true}}
+
+// PostsAudience returns the audiences that the caller can choose for a new post, and the size of each.
+// Clients should show this before the user publishes.
+var PostsAudience = Method[PostAudienceRequest, PostAudienceResponse]{MethodInfo{Name: "Posts.Audience", Query: true}}
+
+// PostsChange updates a post's audience, or turns its comments on or off. Only the author can change the
+// audience, which cannot be widened once the post has comments. The author and moderators can turn
+// comments off. If a moderator did so, only a moderator can turn them back on.
+var PostsChange = Method[ChangePostRequest, ChangePostResponse]{MethodInfo{Name: "Posts.Change"}}
+
+// PostsView records that the caller has seen up to 20 posts. Each user, member or not, is counted once per
+// post.
+//
+// Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is
+// counted if the caller has turned off read receipts, globally or for this conversation, or has blocked
+// the user who added them.
+var PostsView = Method[ViewPostsRequest, ViewPostsResponse]{MethodInfo{Name: "Posts.View"}}
+
+// TribesCreate creates a tribe owned by the caller, with one custom role named "Moderator". A user can own up
+// to `max_tribes_owned` tribes (`too_many_owned_tribes`).
+//
+// The name of a listed or public tribe must not look like that of another listed or public tribe
+// (`tribe_name_taken`). Minors can create only hidden tribes without a home area
+// (`tribe_setting_adults_only`).
+var TribesCreate = Method[CreateTribeRequest, CreateTribeResponse]{MethodInfo{Name: "Tribes.Create"}}
+
+// TribesGet returns a tribe's profile and the caller's membership. A hidden tribe is visible only to members
+// and to users with an invitation or invite link; other users get `conversation_not_found`.
+var TribesGet = Method[GetTribeRequest, GetTribeResponse]{MethodInfo{Name: "Tribes.Get", Query: true}}
+
+// TribesList returns the tribes that the caller is a member of. Refresh it on DialogJoined and DialogLeft.
+var TribesList = Method[ListTribesRequest, ListTribesResponse]{MethodInfo{Name: "Tribes.List", Query: true}}
+
+// TribesChange updates a tribe's profile or settings, with the same validation as Create. It requires
+// CHANGE_INFO for the name, description, rules, tags and cover, and CHANGE_SETTINGS for the other
+// fields.
+var TribesChange = Method[ChangeTribeRequest, ChangeTribeResponse]{MethodInfo{Name: "Tribes.Change"}}
+
+// TribesDissolve schedules a tribe for deletion after `tribe_grace_period`, and notifies its members. Only the
+// owner can call it, and repeating the call has no effect.
+//
+// During the grace period, members can read and leave, but no one can write or join. Afterward, the
+// tribe's posts are permanently deleted and its groups are dissolved.
+var TribesDissolve = Method[DissolveTribeRequest, DissolveTribeResponse]{MethodInfo{Name: "Tribes.Dissolve"}}
+
+// TribesRestore cancels a tribe's deletion during the grace period. Only the owner can call it.
+var TribesRestore = Method[RestoreTribeRequest, RestoreTribeResponse]{MethodInfo{Name: "Tribes.Restore"}}
+
+// TribesMembershipLog lists when users joined and left a tribe, newest first. Users can always list their own
+// records. Listing other users' records requires the SEE_LOG right.
+var TribesMembershipLog = Method[MembershipLogRequest, MembershipLogResponse]{MethodInfo{Name: "Tribes.MembershipLog", Query: true}}
+
+// TribesCreateGroup creates a group in a tribe, owned by the caller. It requires the SEND right in the tribe.
+// Only tribe members can join the group, and rights denied in the tribe are also denied in the group.
+//
+// A tribe can have up to 50 groups (`too_many_tribe_groups`), and a member who is not a moderator can
+// create up to 5.
+var TribesCreateGroup = Method[CreateTribeGroupRequest, CreateTribeGroupResponse]{MethodInfo{Name: "Tribes.CreateGroup"}}
+
+// TribesGroups lists the groups of a tribe. The caller must be a member of the tribe. Invite-only groups are
+// included only if the caller is in them or has the DELETE_MESSAGES right.
+var TribesGroups = Method[TribeGroupsRequest, TribeGroupsResponse]{MethodInfo{Name: "Tribes.Groups", Query: true}}
+
+// TribesRemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe.
+var TribesRemoveGroup = Method[RemoveTribeGroupRequest, RemoveTribeGroupResponse]{MethodInfo{Name: "Tribes.RemoveGroup"}}
+
+// EncryptionRoster returns the users to encrypt messages for, and the calling device's position in the conversation.
+var EncryptionRoster = Method[RosterRequest, RosterResponse]{MethodInfo{Name: "Encryption.Roster", Query: true}}
+
+// EncryptionAck records that the calling device has stored all messages up to a seq, including its own. Once every
+// device of every member has stored a message, the server erases its ciphertext. It fails with
+// `field_invalid` if `seq` is beyond the end of the log, which can happen after a server is restored.
+var EncryptionAck = Method[AckEncryptedRequest, AckEncryptedResponse]{MethodInfo{Name: "Encryption.Ack"}}
+
+// EncryptionVerify checks that a reported plaintext is what a message contained, and returns its author. It fails
+// with `commitment_mismatch` otherwise. The server does not store the plaintext.
+var EncryptionVerify = Method[VerifyCommitmentRequest, VerifyCommitmentResponse]{MethodInfo{Name: "Encryption.Verify", Query: true}}
+
+// KeysStatus returns the caller's identity and addresses, and whether the tenant offers encryption.
+var KeysStatus = Method[KeyStatusRequest, KeyStatusResponse]{MethodInfo{Name: "Keys.Status", Query: true}}
+
+// KeysSetIdentity stores the caller's cross-signing keys, and emits KeysChanged. If the caller has a different
+// identity, it fails with `identity_exists` unless `replace` is set.
+var KeysSetIdentity = Method[SetIdentityRequest, SetIdentityResponse]{MethodInfo{Name: "Keys.SetIdentity"}}
+
+// KeysPublish registers the calling device's address, and adds one-time keys. It replaces any other address
+// of that device. Call it after every connect, because an address expires after `address_ttl` without a
+// call. It fails with `identity_changed` if `master_key` is not the caller's current one.
+var KeysPublish = Method[PublishKeysRequest, PublishKeysResponse]{MethodInfo{Name: "Keys.Publish"}}
+
+// KeysGet returns the identities and device keys of up to 100 users.
+var KeysGet = Method[GetKeysRequest, GetKeysResponse]{MethodInfo{Name: "Keys.Get", Query: true}}
+
+// KeysClaim returns a key for starting an Olm session with each of up to 100 addresses. A one-time key is
+// never returned twice. If an address has none left, or the caller claims too often, the result is its
+// fallback key. Addresses without any key are omitted.
+//
+// HTTP only.
+var KeysClaim = Method[ClaimKeysRequest, ClaimKeysResponse]{MethodInfo{Name: "Keys.Claim", HTTPOnly: true}}
+
+// MailboxSend appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept
+// messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an
+// envelope twice.
+//
+// HTTP only.
+var MailboxSend = Method[SendEnvelopesRequest, SendEnvelopesResponse]{MethodInfo{Name: "Mailbox.Send", HTTPOnly: true}}
+
+// MailboxRead returns the oldest envelopes in the calling device's mailbox. It fails with `address_not_found`
+// unless the device has published `address`.
+var MailboxRead = Method[ReadMailboxRequest, ReadMailboxResponse]{MethodInfo{Name: "Mailbox.Read", Query: true}}
+
+// MailboxAck deletes the envelopes up to a number. If it fails, call Read again instead of retrying, because a
+// server that is restored from a backup reuses numbers.
+var MailboxAck = Method[AckMailboxRequest, AckMailboxResponse]{MethodInfo{Name: "Mailbox.Ack"}}
+
+// MailboxPass returns a token that lets another user send envelopes to the calling device, regardless of the
+// caller's privacy rules. Blocks and the rules for minors still apply. Nothing is stored.
+var MailboxPass = Method[MailboxPassRequest, MailboxPassResponse]{MethodInfo{Name: "Mailbox.Pass", Query: true}}
+
+// VaultPut creates or replaces an item, and emits VaultChanged. It fails with `vault_version_conflict` if another
+// device has changed the item since it was read, and with `vault_full` beyond 64 items.
+var VaultPut = Method[PutVaultItemRequest, PutVaultItemResponse]{MethodInfo{Name: "Vault.Put"}}
+
+// VaultGet returns an item, or fails with `vault_item_not_found`.
+var VaultGet = Method[GetVaultItemRequest, VaultEntry]{MethodInfo{Name: "Vault.Get", Query: true}}
+
+// VaultList returns all items, without their `data`.
+var VaultList = Method[ListVaultRequest, ListVaultResponse]{MethodInfo{Name: "Vault.List", Query: true}}
+
+// VaultDelete deletes an item and its file, and emits VaultChanged. Deleting a missing item has no effect.
+var VaultDelete = Method[DeleteVaultItemRequest, DeleteVaultItemResponse]{MethodInfo{Name: "Vault.Delete"}}
+
+// AccountsExport requests an export of the caller's data and notifies all their devices. The download becomes
+// available after `export_delay` and stays available for `export_window`. If an export is already
+// pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the
+// previous one fails with `export_requested_recently`.
+var AccountsExport = Method[ExportRequest, ExportResponse]{MethodInfo{Name: "Accounts.Export", Always: true}}
+
+// AccountsGetExport returns the status of the caller's data export.
+var AccountsGetExport = Method[GetExportRequest, GetExportResponse]{MethodInfo{Name: "Accounts.GetExport", Always: true, Query: true}}
+
+// AccountsStopExport cancels the caller's data export, if there is one. A download in progress is aborted, and
+// its file cannot be opened. A new device that is not yet trusted may also call it, because it may be
+// the owner's only device.
+var AccountsStopExport = Method[StopExportRequest, StopExportResponse]{MethodInfo{Name: "Accounts.StopExport", Always: true}}
+
+// AccountsDelete permanently deletes the caller's account. If `account_delete_delay` is set, the account is
+// locked for that period first, and CancelDelete can restore it until the period ends.
+var AccountsDelete = Method[DeleteAccountRequest, DeleteAccountResponse]{MethodInfo{Name: "Accounts.Delete", Always: true}}
+
+// AccountsDeletionPolicy returns whether Delete also deletes the caller's messages, and how long the deletion
+// can be canceled. Evidence in open staff cases and copies under a legal hold outlive the account. The
+// response does not reveal whether any exist, so clients should always mention both exceptions.
+var AccountsDeletionPolicy = Method[DeletionPolicyRequest, DeletionPolicyResponse]{MethodInfo{Name: "Accounts.DeletionPolicy", Always: true, Query: true}}
+
+// AccountsCancelDelete cancels the scheduled deletion of the caller's account.
+var AccountsCancelDelete = Method[CancelAccountDeletionRequest, CancelAccountDeletionResponse]{MethodInfo{Name: "Accounts.CancelDelete", Always: true}}
+
+// AccountsGet returns when the caller's account was created, and its inactivity limit.
+var AccountsGet = Method[GetAccountRequest, GetAccountResponse]{MethodInfo{Name: "Accounts.Get", Always: true, Query: true}}
+
+// AccountsSetIdleDays sets how many days the caller's account may be inactive before it is deleted
+// automatically. AccountIdle warns the user 30, 7 and 1 days in advance.
+var AccountsSetIdleDays = Method[SetIdleDaysRequest, SetIdleDaysResponse]{MethodInfo{Name: "Accounts.SetIdleDays", Always: true}}
+
+// AgesDeclare sets the caller's age band from their birth date. If the caller is too young, the call
+// succeeds and returns `refused_until`. Once the band is set, a date in a different band fails with
+// `birth_date_already_set`; only staff, Correct or a token's `birthdate` claim can change it.
+var AgesDeclare = Method[DeclareAgeRequest, DeclareAgeResponse]{MethodInfo{Name: "Ages.Declare", Always: true}}
+
+// AgesGet returns the caller's age band, any age restrictions on their account, and the tenant's age
+// settings.
+var AgesGet = Method[GetAgeRequest, GetAgeResponse]{MethodInfo{Name: "Ages.Get", Always: true, Query: true}}
+
+// AgesReport reports a user's age as false, like Reports.Send with the reason FALSE_AGE. After 20 calls in a
+// day, it fails with `too_many_age_reports`.
+var AgesReport = Method[ReportAgeRequest, ReportAgeResponse]{MethodInfo{Name: "Ages.Report"}}
+
+// AgesReview returns the age band of the user that an open case is about. The caller must be a moderator or
+// privacy staff, and must have claimed the case.
+var AgesReview = Method[ReviewAgeRequest, ReviewAgeResponse]{MethodInfo{Name: "Ages.Review", Query: true}}
+
+// AgesCorrect sets a user's age from a verified birth date. It requires a server key. Afterward, the
+// `birthdate` claim in the user's tokens is ignored.
+//
+// If the user is too young, the call fails with `underage_erase_required` unless `erase` is set. With
+// `erase`, the account is deleted immediately and permanently.
+//
+// HTTP only. Requires a server key.
+var AgesCorrect = Method[CorrectAgeRequest, CorrectAgeResponse]{MethodInfo{Name: "Ages.Correct", HTTPOnly: true, ServerKey: true}}
+
+// ConsentsGive records the caller's consent to a purpose. It is idempotent. It fails with `consent_text_changed`
+// if `version` is outdated, and with `guardian_approval_required` if the caller needs a guardian's
+// approval for the purpose.
+var ConsentsGive = Method[GiveConsentRequest, GiveConsentResponse]{MethodInfo{Name: "Consents.Give"}}
+
+// ConsentsWithdraw withdraws the caller's consent to a purpose, and deletes the data stored for that purpose.
+var ConsentsWithdraw = Method[WithdrawConsentRequest, WithdrawConsentResponse]{MethodInfo{Name: "Consents.Withdraw", Always: true}}
+
+// ConsentsList returns every purpose that this server offers, and whether the caller has consented to it.
+var ConsentsList = Method[ListConsentsRequest, ListConsentsResponse]{MethodInfo{Name: "Consents.List", Always: true, Query: true}}
+
+// ConsentsHistory returns a page of the caller's consents and withdrawals for one purpose, newest first.
+var ConsentsHistory = Method[ConsentHistoryRequest, ConsentHistoryResponse]{MethodInfo{Name: "Consents.History", Always: true, Query: true}}
+
+// DevicesList returns the devices on which the caller is signed in.
+var DevicesList = Method[ListDevicesRequest, ListDevicesResponse]{MethodInfo{Name: "Devices.List", Always: true, Query: true}}
+
+// DevicesSignOut signs out one of the caller's devices, or all except the current one. It closes their
+// connections and invalidates their tokens; a device can sign in again with a newer token. It fails with
+// `device_not_found` if the device is not signed in.
+var DevicesSignOut = Method[SignOutDeviceRequest, SignOutDeviceResponse]{MethodInfo{Name: "Devices.SignOut", Always: true}}
+
+// DevicesRequirements returns the steps that the caller must complete before they can use the server.
+//
+// While a requirement is unmet, the user's connections are closed with code 4503, and most HTTP calls
+// fail with the code `restricted`. When that happens, call POST /v1/Devices.Requirements, show each
+// requirement to the user, call the corresponding method over HTTP, and reconnect.
+var DevicesRequirements = Method[RequirementsRequest, RequirementsResponse]{MethodInfo{Name: "Devices.Requirements", Always: true, Query: true}}
+
+// DiagnosticsReport adds counts to today's totals. Reports are best effort, so do not retry them. It fails with
+// `diagnostics_consent_required` without the "diagnostics" consent.
+//
+// HTTP only.
+var DiagnosticsReport = Method[ReportDiagnosticsRequest, ReportDiagnosticsResponse]{MethodInfo{Name: "Diagnostics.Report", HTTPOnly: true}}
+
+// GuardiansInvite returns a single-use code for the caller to give to their guardian. Repeated calls return the
+// same code unless `renew` is set. The code expires after 3 days, or earlier if the caller blocks a user
+// or one of their devices is signed out. It fails with `guardian_not_required` if the caller does not
+// need a guardian.
+var GuardiansInvite = Method[InviteGuardianRequest, InviteGuardianResponse]{MethodInfo{Name: "Guardians.Invite", Always: true}}
+
+// GuardiansShow returns the minor who created a code. Any user who has the code may call it. It fails with
+// `guardian_code_invalid` if the code is unknown, used or expired.
+var GuardiansShow = Method[ShowGuardianCodeRequest, ShowGuardianCodeResponse]{MethodInfo{Name: "Guardians.Show", Query: true}}
+
+// GuardiansAccept makes the caller the guardian of the minor who created the code, replacing any previous
+// guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a
+// device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors.
+var GuardiansAccept = Method[AcceptGuardianRequest, AcceptGuardianResponse]{MethodInfo{Name: "Guardians.Accept"}}
+
+// GuardiansList returns the caller's guardian and the minors for whom the caller is the guardian.
+var GuardiansList = Method[ListGuardiansRequest, ListGuardiansResponse]{MethodInfo{Name: "Guardians.List", Always: true, Query: true}}
+
+// GuardiansAllow replaces the purposes that a minor may consent to, and withdraws the minor's consent to all
+// others. Only the minor's guardian may call it.
+var GuardiansAllow = Method[AllowWardRequest, AllowWardResponse]{MethodInfo{Name: "Guardians.Allow"}}
+
+// GuardiansWithdraw ends the caller's guardianship of a minor. The minor cannot use the server until they have a
+// new guardian.
+var GuardiansWithdraw = Method[WithdrawGuardianRequest, WithdrawGuardianResponse]{MethodInfo{Name: "Guardians.Withdraw", Always: true}}
 
 // SignInMethods returns the sign-in methods that a tenant supports. The response is empty if the tenant does
 // not use the built-in sign-in.
@@ -2011,23 +1337,400 @@ var CredentialsFindUser = Method[FindUserByAddressRequest, FindUserByAddressResp
 // CredentialsLog returns a page of the caller's security log, newest first.
 var CredentialsLog = Method[SecurityLogRequest, SecurityLogResponse]{MethodInfo{Name: "Credentials.Log", Always: true, Query: true}}
 
-// SponsoredGet returns an ad for a channel, or nothing. Premium users and minors never get one. Call it when the
-// user opens the channel, and cache the result for 5 minutes.
+// TermsGet returns a version of the terms, and how it differs from the version that the caller last accepted.
+var TermsGet = Method[GetTermsRequest, GetTermsResponse]{MethodInfo{Name: "Terms.Get", Always: true, Query: true}}
+
+// TermsAccept records that the caller accepts the current terms. It is idempotent, and fails with
+// `terms_changed` if `version` is not current. Consents.History lists past acceptances under the purpose
+// "terms".
+var TermsAccept = Method[AcceptTermsRequest, AcceptTermsResponse]{MethodInfo{Name: "Terms.Accept", Always: true}}
+
+// AccessoriesPair adds an accessory to the caller's account and returns its ID. It is idempotent: pairing the same
+// fingerprint again returns the existing ID. It fails with `too_many_accessories` at the limit set by
+// the policy key `accessories`.
+var AccessoriesPair = Method[PairAccessoryRequest, PairAccessoryResponse]{MethodInfo{Name: "Accessories.Pair"}}
+
+// AccessoriesRename changes the name of one of the caller's accessories. It fails with `accessory_not_found` if the
+// ID is unknown.
+var AccessoriesRename = Method[RenameAccessoryRequest, RenameAccessoryResponse]{MethodInfo{Name: "Accessories.Rename"}}
+
+// AccessoriesUnpair deletes one of the caller's accessories, including its fingerprint. The name remains in the
+// change log. Unpairing an unknown ID has no effect.
+var AccessoriesUnpair = Method[UnpairAccessoryRequest, UnpairAccessoryResponse]{MethodInfo{Name: "Accessories.Unpair"}}
+
+// AccessoriesList returns the caller's accessories and the last 100 changes to them. Log entries expire after
+// `accessory_log_ttl`.
+var AccessoriesList = Method[ListAccessoriesRequest, ListAccessoriesResponse]{MethodInfo{Name: "Accessories.List", Query: true}}
+
+// EncountersReport submits the tokens that the caller's phone collected during one six-hour period. It is
+// idempotent, and the response does not reveal whether any token matched.
+//
+// It fails with `too_many_encounter_reports` above `encounter_words` tokens per period, and with
+// `encounter_report_too_late` once `encounter_report_time` has passed since the period ended.
+var EncountersReport = Method[ReportMeetingsRequest, ReportMeetingsResponse]{MethodInfo{Name: "Encounters.Report"}}
+
+// EncountersList returns a page of the users that the caller has crossed paths with. Both users must still allow
+// SEE_NEARBY.
+//
+// An encounter appears 1 to 6 hours after its period has ended and both phones have reported it, and
+// expires after `encounter_ttl`. The same two users get at most one encounter per week. Users who meet
+// on more than 3 days a week get none unless they are friends.
+var EncountersList = Method[ListEncountersRequest, ListEncountersResponse]{MethodInfo{Name: "Encounters.List", Query: true}}
+
+// EncountersWave records that the caller would like to chat with a user from List. That user finds out only if
+// they also wave. After a mutual wave, the two can message each other without a message request. Wave is
+// idempotent, and fails with `encounter_not_found` if the user is not in the caller's list.
+var EncountersWave = Method[WaveRequest, WaveResponse]{MethodInfo{Name: "Encounters.Wave"}}
+
+// EncountersForget removes one of the caller's encounters from both users' lists. It has no effect if the
+// encounter does not exist.
+var EncountersForget = Method[ForgetEncounterRequest, ForgetEncounterResponse]{MethodInfo{Name: "Encounters.Forget"}}
+
+// LiveStart posts a live location message and ends the caller's previous live location in the conversation.
+// It works in direct conversations and in groups of up to 200 members. The caller must be allowed to
+// send messages.
+//
+// It fails with `live_location_consent_required` until the caller consents to the purpose
+// "live_location" (Consents.Give). A user can share in 10 conversations at once
+// (`too_many_live_locations`), and a conversation can have 20 live locations
+// (`too_many_live_locations_in_chat`).
+var LiveStart = Method[StartLiveRequest, StartLiveResponse]{MethodInfo{Name: "Live.Start"}}
+
+// LiveMove updates the caller's position and sends LiveMoved. Call it every 10 seconds if the user has moved
+// at least 10 meters, and every 60 seconds otherwise. A call within 5 seconds of the previous one
+// succeeds but has no effect.
+//
+// Only the device that called Start may call it (`location_on_other_device`). Stop sending updates when
+// it fails with `live_location_ended`.
+var LiveMove = Method[MoveLiveRequest, MoveLiveResponse]{MethodInfo{Name: "Live.Move"}}
+
+// LiveStop ends the caller's live location. Any of the caller's devices may call it, and it succeeds even if
+// sharing has already ended.
+var LiveStop = Method[StopLiveRequest, StopLiveResponse]{MethodInfo{Name: "Live.Stop", Always: true}}
+
+// LiveList returns a conversation's active live locations. The caller must be a member. Treat any live
+// location that is not listed as ended. Signals can be lost, so call List after every reconnect, and
+// once a minute while a live location is on screen.
+var LiveList = Method[ListLiveRequest, ListLiveResponse]{MethodInfo{Name: "Live.List", Query: true}}
+
+// LiveOwn lists the conversations in which the caller is sharing a live location.
+var LiveOwn = Method[OwnLiveRequest, OwnLiveResponse]{MethodInfo{Name: "Live.Own", Query: true}}
+
+// InterestsSet replaces the caller's tags. Unless the list is empty, the caller must be an adult who has
+// consented to the purpose "interests" (`interests_consent_required`). To limit guessing, a user can add
+// only `interests_per_day` tags per day (`interests_daily_limit`).
+var InterestsSet = Method[SetInterestsRequest, SetInterestsResponse]{MethodInfo{Name: "Interests.Set"}}
+
+// InterestsPause turns interest matching off or back on. While it is paused, the caller's tags are kept but not
+// used, and the caller's Nearby.Find results are sorted by distance.
+var InterestsPause = Method[PauseInterestsRequest, PauseInterestsResponse]{MethodInfo{Name: "Interests.Pause"}}
+
+// InterestsGet returns the caller's tags and whether matching is paused.
+var InterestsGet = Method[GetInterestsRequest, GetInterestsResponse]{MethodInfo{Name: "Interests.Get", Query: true}}
+
+// NearbyShow makes the caller visible to nearby users, immediately and for a limited time. Call it only at the
+// user's request; calling it automatically on entering a cell would reveal when the user crossed the
+// border.
+//
+// The caller must be an adult (`nearby_adults_only`) who has consented to the purpose "nearby"
+// (`nearby_consent_required`). Calls that set a cell are limited by `nearby_shows_per_day`
+// (`nearby_daily_limit`).
+var NearbyShow = Method[ShowNearbyRequest, ShowNearbyResponse]{MethodInfo{Name: "Nearby.Show"}}
+
+// NearbyMove reports that the caller is in a new cell. Other users see the change at the caller's next
+// scheduled update, which runs every 15 minutes for the smallest areas and up to every 2 hours for
+// districts.
+//
+// Only the device that called Show may call it (`location_on_other_device`). It fails with
+// `nearby_sharing_ended` if the caller is not visible.
+var NearbyMove = Method[MoveNearbyRequest, MoveNearbyResponse]{MethodInfo{Name: "Nearby.Move"}}
+
+// NearbyHide immediately removes the caller from all nearby results. It has no effect if the caller is already
+// hidden.
+var NearbyHide = Method[HideNearbyRequest, HideNearbyResponse]{MethodInfo{Name: "Nearby.Hide", Always: true}}
+
+// NearbyState reports whether the caller is visible to nearby users, and in which area.
+var NearbyState = Method[NearbyStateRequest, NearbyStateResponse]{MethodInfo{Name: "Nearby.State", Query: true}}
+
+// NearbyFind returns a page of the visible users around the caller's area. The caller must also be visible
+// (`nearby_visibility_required`), and both users must allow SEE_NEARBY. Results are capped at
+// `nearby_people`, so in a crowded area one user may see another without being seen. The caller's stored
+// filters apply after this cap (see SetFilters).
+var NearbyFind = Method[FindNearbyRequest, FindNearbyResponse]{MethodInfo{Name: "Nearby.Find", Query: true}}
+
+// NearbyRecheck reports which users on a page of Find are no longer listed, for example because they have
+// hidden. Call it every few seconds while the list is on screen; it runs no search and uses no daily quota.
+// It fails with `nearby_list_expired` after the caller's area or duration changes.
+var NearbyRecheck = Method[RecheckNearbyRequest, RecheckNearbyResponse]{MethodInfo{Name: "Nearby.Recheck", Query: true}}
+
+// NearbySetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who
+// can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn.
+var NearbySetFilters = Method[SetNearbyFiltersRequest, SetNearbyFiltersResponse]{MethodInfo{Name: "Nearby.SetFilters"}}
+
+// NearbyGetFilters returns the caller's filters.
+var NearbyGetFilters = Method[GetNearbyFiltersRequest, GetNearbyFiltersResponse]{MethodInfo{Name: "Nearby.GetFilters", Query: true}}
+
+// PlacesPut adds a group or channel to the map, or moves it. The caller must be an admin. Anyone must be able
+// to join the conversation (`place_not_open`), and a group must have `history_hidden` set
+// (`place_history_visible`). The place counts toward the caller's `places_per_person` limit
+// (`too_many_places`), but other users cannot see who added it.
+//
+// The place is removed if any of these conditions stops holding, if the caller loses access to the map,
+// or if the conversation is dissolved. It is never restored automatically. Clients should show members
+// that their group is on the map.
+var PlacesPut = Method[PutPlaceRequest, PutPlaceResponse]{MethodInfo{Name: "Places.Put"}}
+
+// PlacesRemove takes a conversation off the map. Any admin may call it. It has no effect if the conversation
+// is not on the map.
+var PlacesRemove = Method[RemovePlaceRequest, RemovePlaceResponse]{MethodInfo{Name: "Places.Remove"}}
+
+// PlacesGet returns a conversation's location. It is available to members and to any user who can use the map.
+var PlacesGet = Method[GetPlaceRequest, GetPlaceResponse]{MethodInfo{Name: "Places.Get", Query: true}}
+
+// PlacesAround returns a page of the places in a district. The caller must be an adult (`places_adults_only`),
+// but does not need to be visible in Nearby. To find the closest places without revealing an exact
+// position, query the user's district and its neighbors, then sort by distance on the device.
+var PlacesAround = Method[AroundPlacesRequest, AroundPlacesResponse]{MethodInfo{Name: "Places.Around", Query: true}}
+
+// PlacesOwn lists the conversations that the caller has put on the map. It fails with `places_disabled` or
+// `places_adults_only` if the caller cannot use the map.
+var PlacesOwn = Method[OwnPlacesRequest, OwnPlacesResponse]{MethodInfo{Name: "Places.Own", Query: true}}
+
+// CallsJoin starts a call, or joins the conversation's current call. To answer, set `call_id`: if that call has
+// ended, Join fails with `call_ended` and rings no one.
+//
+// It fails with `answered_elsewhere` if another of the caller's devices is in the call, and with `call_full`.
+// A device that joins again, such as after a reload, gets a new participant ID. After 10 unanswered calls in an
+// hour, starting another one fails with `too_many_unanswered_calls`.
+var CallsJoin = Method[JoinCallRequest, JoinCallResponse]{MethodInfo{Name: "Calls.Join"}}
+
+// CallsLeave cancels, declines or hangs up. It does nothing if the call has ended.
+var CallsLeave = Method[LeaveCallRequest, LeaveCallResponse]{MethodInfo{Name: "Calls.Leave"}}
+
+// CallsSignal sends a CallSignaled event to another joined participant. The server never stores it, and it may be
+// lost, so repeat it until the peer acknowledges it.
+var CallsSignal = Method[SignalCallRequest, SignalCallResponse]{MethodInfo{Name: "Calls.Signal"}}
+
+// CallsStay is a joined device's heartbeat. Call it every 20 seconds; the server removes a device after 60 seconds
+// without one. It fails with `call_ended` or `not_in_call`.
+var CallsStay = Method[StayInCallRequest, StayInCallResponse]{MethodInfo{Name: "Calls.Stay"}}
+
+// CallsGet returns the conversation's current call. Call it when you open a chat, and after a reconnect.
+var CallsGet = Method[GetCallRequest, GetCallResponse]{MethodInfo{Name: "Calls.Get", Query: true}}
+
+// CallsListIncoming returns the calls that are ringing for the caller. Call it after connecting.
+var CallsListIncoming = Method[ListIncomingCallsRequest, ListIncomingCallsResponse]{MethodInfo{Name: "Calls.ListIncoming", Query: true}}
+
+// CallsServers returns the media servers and credentials for a joined device. Call it again before every ICE
+// restart: if the call's relay is down, it moves the whole call to another one.
 //
 // HTTP only.
-var SponsoredGet = Method[GetSponsoredRequest, GetSponsoredResponse]{MethodInfo{Name: "Sponsored.Get", HTTPOnly: true}}
+var CallsServers = Method[CallServersRequest, CallServersResponse]{MethodInfo{Name: "Calls.Servers", HTTPOnly: true}}
 
-// SponsoredRecord reports what the caller did with an ad. The server stores only daily totals, and which ads the
-// caller has hidden. It ignores an ad that Get would not return.
+// CatchupMissed returns the most important messages in a range of one conversation. The range defaults to the
+// caller's unread messages. The caller must be able to read the conversation.
+var CatchupMissed = Method[MissedRequest, MissedResponse]{MethodInfo{Name: "Catchup.Missed", Query: true}}
+
+// CatchupOverview summarizes up to 8 of the caller's unread chats, with up to 3 highlights each. Chats that
+// mention the caller come first, then direct chats, then the rest by recency. Message requests and
+// hidden chats are omitted. Muted and archived chats are included only if they mention the caller.
+var CatchupOverview = Method[MissedOverviewRequest, MissedOverviewResponse]{MethodInfo{Name: "Catchup.Overview", Query: true}}
+
+// FilesBegin starts a resumable upload and returns the file's ref. It is equivalent to POST /v1/uploads. Send
+// the content with PATCH /v1/uploads/<ref>. The file is deleted unless it is completed and used within
+// `upload_ttl`.
+//
+// It fails with `file_too_large` above `max_file_bytes`, with `file_quota_exceeded` above
+// `file_quota_bytes`, and with `too_many_uploads` above `max_uploads`.
+var FilesBegin = Method[BeginFileRequest, BeginFileResponse]{MethodInfo{Name: "Files.Begin"}}
+
+// FilesBeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users
+// can call it and upload the file even while they are suspended.
+var FilesBeginAttachment = Method[BeginAttachmentRequest, BeginAttachmentResponse]{MethodInfo{Name: "Files.BeginAttachment", Always: true}}
+
+// FilesList returns a page of the caller's files, newest first, along with the caller's storage usage and
+// limits.
+var FilesList = Method[ListFilesRequest, ListFilesResponse]{MethodInfo{Name: "Files.List", Query: true}}
+
+// FilesDelete deletes one of the caller's files or cancels its upload. Messages that contain the file remain,
+// but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the
+// caller's avatar.
+var FilesDelete = Method[DeleteFileRequest, DeleteFileResponse]{MethodInfo{Name: "Files.Delete"}}
+
+// FilesLink returns a temporary URL that downloads a file without an access token, for use in media players
+// and browser downloads. The URL expires after an hour, or sooner if the caller's token expires or the
+// caller loses access to the file. A server key can access only reported files and tribe covers.
 //
 // HTTP only.
-var SponsoredRecord = Method[RecordSponsoredRequest, RecordSponsoredResponse]{MethodInfo{Name: "Sponsored.Record", HTTPOnly: true}}
+var FilesLink = Method[LinkFileRequest, LinkFileResponse]{MethodInfo{Name: "Files.Link", HTTPOnly: true}}
 
-// SponsoredGetTopic returns a channel's topic and language. The caller must be a subscriber.
-var SponsoredGetTopic = Method[GetChannelTopicRequest, GetChannelTopicResponse]{MethodInfo{Name: "Sponsored.GetTopic", Query: true}}
+// FilesShared returns a page of a conversation's messages that have attachments, newest first. It includes
+// only messages that the caller can read, and omits stickers, link previews and view-once images.
+var FilesShared = Method[SharedFilesRequest, SharedFilesResponse]{MethodInfo{Name: "Files.Shared", Query: true}}
 
-// SponsoredSetTopic replaces a channel's topic and language. It requires the CHANGE_SETTINGS right.
-var SponsoredSetTopic = Method[SetChannelTopicRequest, SetChannelTopicResponse]{MethodInfo{Name: "Sponsored.SetTopic"}}
+// FilesOpen opens a view-once image, after which the calling device can download it for one minute. Each
+// recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail
+// with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`.
+var FilesOpen = Method[OpenOnceRequest, OpenOnceResponse]{MethodInfo{Name: "Files.Open"}}
+
+// FilesOpenable reports whether the caller can still open a view-once image, without opening it.
+var FilesOpenable = Method[OpenableRequest, OpenableResponse]{MethodInfo{Name: "Files.Openable", Query: true}}
+
+// EncryptedFilesBegin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/<id>.
+// Any signed-in user who knows the ID can then download it from /v1/encrypted-files/<id>.
+//
+// It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and
+// with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's
+// daily upload budget.
+//
+// HTTP only.
+var EncryptedFilesBegin = Method[BeginEncryptedFileRequest, BeginEncryptedFileResponse]{MethodInfo{Name: "EncryptedFiles.Begin", HTTPOnly: true}}
+
+// EncryptedFilesDelete deletes a file or cancels its upload. Deleting a missing file has no effect.
+//
+// HTTP only.
+var EncryptedFilesDelete = Method[DeleteEncryptedFileRequest, DeleteEncryptedFileResponse]{MethodInfo{Name: "EncryptedFiles.Delete", HTTPOnly: true}}
+
+// PinsPin pins a message and emits Pinned. The caller needs the PIN right, which both users of a direct
+// conversation have. Pinning a message again has no effect. It fails with `too_many_pins` beyond
+// `max_pins`.
+var PinsPin = Method[PinRequest, PinResponse]{MethodInfo{Name: "Pins.Pin"}}
+
+// PinsUnpin unpins one message or all messages, and emits Unpinned. The caller needs the PIN right.
+var PinsUnpin = Method[UnpinRequest, UnpinResponse]{MethodInfo{Name: "Pins.Unpin"}}
+
+// PinsList returns the pinned messages that the caller can see, newest message first. Current and former
+// members can call it.
+var PinsList = Method[ListPinsRequest, ListPinsResponse]{MethodInfo{Name: "Pins.List", Query: true}}
+
+// PreviewsFetch returns the title, description and image of a web page. The image is stored as one of the
+// caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each
+// limited to 5 seconds, 2 MiB and 3 redirects.
+//
+// It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with
+// `too_many_link_previews` beyond 30 calls per minute, or 3 at once.
+//
+// HTTP only.
+var PreviewsFetch = Method[FetchPreviewRequest, FetchPreviewResponse]{MethodInfo{Name: "Previews.Fetch", HTTPOnly: true}}
+
+// PreviewsSet adds or removes the preview of one of the caller's text messages. It emits MessageEdited, but
+// does not change `edited_at`. Use it when a message is sent before Fetch returns.
+//
+// A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a
+// minute after the message was sent or edited.
+var PreviewsSet = Method[SetPreviewRequest, SetPreviewResponse]{MethodInfo{Name: "Previews.Set"}}
+
+// PreviewsSettings reports whether the server fetches previews for the caller.
+var PreviewsSettings = Method[PreviewSettingsRequest, PreviewSettingsResponse]{MethodInfo{Name: "Previews.Settings", Query: true}}
+
+// PreviewsSetEnabled turns Fetch on or off for all of the caller's devices. The caller still sees the previews
+// that other users send.
+var PreviewsSetEnabled = Method[SetPreviewsEnabledRequest, SetPreviewsEnabledResponse]{MethodInfo{Name: "Previews.SetEnabled"}}
+
+// PushGet returns the supported push providers, the caller's notification settings, and whether the calling
+// device is registered.
+var PushGet = Method[GetPushRequest, GetPushResponse]{MethodInfo{Name: "Push.Get", Query: true}}
+
+// PushRegister stores a push token for the calling device, replacing any previous token. It fails with
+// `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if
+// the provider is not configured.
+//
+// The token is deleted when:
+//   - the device signs in again, is signed out or is forgotten
+//   - another device or account registers the same token
+//   - the user withdraws consent
+//   - the provider reports that the token is invalid
+//   - it has not been registered again within `push_token_ttl` (270 days by default)
+var PushRegister = Method[RegisterPushRequest, RegisterPushResponse]{MethodInfo{Name: "Push.Register"}}
+
+// PushUnregister deletes the calling device's push token, if it has one.
+var PushUnregister = Method[UnregisterPushRequest, UnregisterPushResponse]{MethodInfo{Name: "Push.Unregister", Always: true}}
+
+// PushSetSettings replaces the caller's notification settings, which apply to all of the caller's devices.
+// To mute a single conversation, use Dialogs.SetMuted.
+var PushSetSettings = Method[SetPushSettingsRequest, SetPushSettingsResponse]{MethodInfo{Name: "Push.SetSettings"}}
+
+// PushSetForeground reports whether the app is in the foreground on this device. Call it whenever the app is
+// shown or hidden, and every 45 seconds while it is shown, even on a device without a push token.
+//
+// After `foreground: true`, notifications for all of the user's devices are held for up to a minute. The
+// next call discards them, since the user was active. If there is no further call, or the user goes
+// offline, they are delivered.
+//
+// Each call also retracts notifications for messages that the user has read from the user's other
+// devices. Browsers are excluded, because they penalize pushes that display nothing. The app must clear
+// notifications on the calling device itself.
+var PushSetForeground = Method[SetForegroundRequest, SetForegroundResponse]{MethodInfo{Name: "Push.SetForeground"}}
+
+// PushSetNotifyAll sets whether the caller is notified of every message in a large conversation. By default,
+// large conversations push only mentions. The caller must be a member.
+var PushSetNotifyAll = Method[SetNotifyAllRequest, SetNotifyAllResponse]{MethodInfo{Name: "Push.SetNotifyAll"}}
+
+// PushGetNotifyAll returns the caller's SetNotifyAll setting for a conversation.
+var PushGetNotifyAll = Method[GetNotifyAllRequest, GetNotifyAllResponse]{MethodInfo{Name: "Push.GetNotifyAll", Query: true}}
+
+// ReactionsReact replaces the caller's reactions to a message. It emits Reacted, except in a tribe. The caller
+// needs the REACT right, but any member can remove all of their reactions. Tribe posts and comments
+// accept only a like (❤️).
+//
+// It fails with `too_many_reactions` beyond `max_reactions_by_user`, and with
+// `too_many_distinct_reactions` beyond `max_reactions_by_message`.
+var ReactionsReact = Method[ReactRequest, ReactResponse]{MethodInfo{Name: "Reactions.React"}}
+
+// ReactionsList returns the reaction counts and the caller's own reactions for up to `history_page` messages.
+// Current and former members can call it.
+var ReactionsList = Method[ListReactionsRequest, ListReactionsResponse]{MethodInfo{Name: "Reactions.List", Query: true}}
+
+// ReactionsActors returns a page of the users who reacted to a message. In a channel, only admins can call it
+// (`subscribers_hidden`), and in a tribe, only the post's author (`post_reactors_hidden`). It is not
+// available for comments (`comment_reactors_hidden`).
+var ReactionsActors = Method[ReactionActorsRequest, ReactionActorsResponse]{MethodInfo{Name: "Reactions.Actors", Query: true}}
+
+// RemindersSet creates or reschedules a reminder for a message that the caller can read. When it is due, the
+// caller's devices receive one ReminderDue event and a push notification. It fails with
+// `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be
+// deleted first.
+var RemindersSet = Method[SetReminderRequest, SetReminderResponse]{MethodInfo{Name: "Reminders.Set"}}
+
+// RemindersCancel deletes one of the caller's reminders, whether pending or due. It succeeds even if the reminder
+// does not exist.
+var RemindersCancel = Method[CancelReminderRequest, CancelReminderResponse]{MethodInfo{Name: "Reminders.Cancel"}}
+
+// RemindersList returns all of the caller's reminders, earliest first. Due reminders are kept for `reminder_ttl`.
+var RemindersList = Method[ListRemindersRequest, ListRemindersResponse]{MethodInfo{Name: "Reminders.List", Query: true}}
+
+// SearchMessages searches the messages, posts and comments in all of the caller's chats, newest first.
+// Matching comments are listed directly before their post. It fails with `search_query_required` if the
+// filter has no words, author or kind.
+//
+// Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each
+// tribe or page are searched. Use Within to search the rest.
+var SearchMessages = Method[SearchMessagesRequest, SearchMessagesResponse]{MethodInfo{Name: "Search.Messages", Query: true}}
+
+// SearchWithin searches a single conversation that the caller can read. For a tribe or page, it covers both
+// posts and comments. Results are ordered as in Messages.
+var SearchWithin = Method[SearchWithinRequest, SearchMessagesResponse]{MethodInfo{Name: "Search.Within", Query: true}}
+
+// SearchNames searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any
+// other user is found only by exact username, or with MemberDirectory.Search.
+var SearchNames = Method[SearchNamesRequest, SearchNamesResponse]{MethodInfo{Name: "Search.Names", Query: true}}
+
+// SearchMembers searches the members of a group, channel or tribe by name. It finds only members whom
+// Groups.Members lists for the caller.
+var SearchMembers = Method[SearchMembersRequest, SearchMembersResponse]{MethodInfo{Name: "Search.Members", Query: true}}
+
+// SearchFrequent returns the users and groups that the caller messages most. Recent messages count more: a
+// message's weight decays to about a third in 4 weeks. The list is computed on each call and never
+// stored.
+var SearchFrequent = Method[FrequentRequest, FrequentResponse]{MethodInfo{Name: "Search.Frequent", Query: true}}
+
+// SearchSetFrequent turns the caller's lists of frequent chats and inline bots on or off. After they are turned
+// back on, only new messages count.
+var SearchSetFrequent = Method[SetFrequentRequest, SetFrequentResponse]{MethodInfo{Name: "Search.SetFrequent"}}
+
+// SearchForgetFrequent removes a chat from the caller's list of frequent chats. The chat can reappear if the
+// caller sends new messages to it.
+var SearchForgetFrequent = Method[ForgetFrequentRequest, ForgetFrequentResponse]{MethodInfo{Name: "Search.ForgetFrequent"}}
 
 // StickersList returns the caller's installed packs and recently sent stickers.
 var StickersList = Method[ListStickersRequest, ListStickersResponse]{MethodInfo{Name: "Stickers.List", Query: true}}
@@ -2063,14 +1766,6 @@ var StickersClearRecent = Method[ClearRecentStickersRequest, ClearRecentStickers
 // HTTP only. Requires a server key.
 var StickersTakeDown = Method[TakeDownStickerPackRequest, TakeDownStickerPackResponse]{MethodInfo{Name: "Stickers.TakeDown", HTTPOnly: true, ServerKey: true}}
 
-// TermsGet returns a version of the terms, and how it differs from the version that the caller last accepted.
-var TermsGet = Method[GetTermsRequest, GetTermsResponse]{MethodInfo{Name: "Terms.Get", Always: true, Query: true}}
-
-// TermsAccept records that the caller accepts the current terms. It is idempotent, and fails with
-// `terms_changed` if `version` is not current. Consents.History lists past acceptances under the purpose
-// "terms".
-var TermsAccept = Method[AcceptTermsRequest, AcceptTermsResponse]{MethodInfo{Name: "Terms.Accept", Always: true}}
-
 // TimersSetAutoDelete sets how long new messages are kept, and emits AutoDeleteChanged. Existing messages are
 // not affected. The caller needs the CHANGE_SETTINGS right, except in a direct conversation. It fails
 // with `invalid_auto_delete_timer` unless the duration is a multiple of `auto_delete_step` and at most
@@ -2101,85 +1796,6 @@ var TimersCancelScheduled = Method[CancelScheduledRequest, CancelScheduledRespon
 // TimersScheduled returns a page of the caller's scheduled messages in a conversation.
 var TimersScheduled = Method[ScheduledRequest, ScheduledResponse]{MethodInfo{Name: "Timers.Scheduled", Query: true}}
 
-// TranslationsCapabilities returns the translation and transcription providers, and the supported target languages.
-//
-// HTTP only.
-var TranslationsCapabilities = Method[TranslationCapabilitiesRequest, TranslationCapabilitiesResponse]{MethodInfo{Name: "Translations.Capabilities", HTTPOnly: true, Query: true}}
-
-// TranslationsTranslate translates the text or caption of a message or post that the caller can read. To translate a
-// whole chat, call it for each message as it scrolls into view. The result is machine-generated, so
-// render it as plain text.
-//
-// It fails with `translation_consent_required` without the "translation" consent, and with
-// `daily_translation_limit_reached` beyond `translated_chars_per_day`.
-//
-// HTTP only.
-var TranslationsTranslate = Method[TranslateRequest, TranslateResponse]{MethodInfo{Name: "Translations.Translate", HTTPOnly: true}}
-
-// TranslationsTranscribe converts a voice message or a video of up to 5 minutes to text. The provider receives only
-// the audio track. The caller must be able to read the message, and the call can take several minutes.
-//
-// It fails with `transcription_consent_required` without the "transcription" consent, and with
-// `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium,
-// other users get `premium_required`.
-//
-// HTTP only.
-var TranslationsTranscribe = Method[TranscribeRequest, TranscribeResponse]{MethodInfo{Name: "Translations.Transcribe", HTTPOnly: true}}
-
-// ProcessorsList returns all data processors, based on the server's current configuration. Any user, or a server
-// key with read access, can call it.
-//
-// HTTP only.
-var ProcessorsList = Method[ListProcessorsRequest, ListProcessorsResponse]{MethodInfo{Name: "Processors.List", Always: true, HTTPOnly: true, Query: true}}
-
-// TribesCreate creates a tribe owned by the caller, with one custom role named "Moderator". A user can own up
-// to `max_tribes_owned` tribes (`too_many_owned_tribes`).
-//
-// The name of a listed or public tribe must not look like that of another listed or public tribe
-// (`tribe_name_taken`). Minors can create only hidden tribes without a home area
-// (`tribe_setting_adults_only`).
-var TribesCreate = Method[CreateTribeRequest, CreateTribeResponse]{MethodInfo{Name: "Tribes.Create"}}
-
-// TribesGet returns a tribe's profile and the caller's membership. A hidden tribe is visible only to members
-// and to users with an invitation or invite link; other users get `conversation_not_found`.
-var TribesGet = Method[GetTribeRequest, GetTribeResponse]{MethodInfo{Name: "Tribes.Get", Query: true}}
-
-// TribesList returns the tribes that the caller is a member of. Refresh it on DialogJoined and DialogLeft.
-var TribesList = Method[ListTribesRequest, ListTribesResponse]{MethodInfo{Name: "Tribes.List", Query: true}}
-
-// TribesChange updates a tribe's profile or settings, with the same validation as Create. It requires
-// CHANGE_INFO for the name, description, rules, tags and cover, and CHANGE_SETTINGS for the other
-// fields.
-var TribesChange = Method[ChangeTribeRequest, ChangeTribeResponse]{MethodInfo{Name: "Tribes.Change"}}
-
-// TribesDissolve schedules a tribe for deletion after `tribe_grace_period`, and notifies its members. Only the
-// owner can call it, and repeating the call has no effect.
-//
-// During the grace period, members can read and leave, but no one can write or join. Afterward, the
-// tribe's posts are permanently deleted and its groups are dissolved.
-var TribesDissolve = Method[DissolveTribeRequest, DissolveTribeResponse]{MethodInfo{Name: "Tribes.Dissolve"}}
-
-// TribesRestore cancels a tribe's deletion during the grace period. Only the owner can call it.
-var TribesRestore = Method[RestoreTribeRequest, RestoreTribeResponse]{MethodInfo{Name: "Tribes.Restore"}}
-
-// TribesMembershipLog lists when users joined and left a tribe, newest first. Users can always list their own
-// records. Listing other users' records requires the SEE_LOG right.
-var TribesMembershipLog = Method[MembershipLogRequest, MembershipLogResponse]{MethodInfo{Name: "Tribes.MembershipLog", Query: true}}
-
-// TribesCreateGroup creates a group in a tribe, owned by the caller. It requires the SEND right in the tribe.
-// Only tribe members can join the group, and rights denied in the tribe are also denied in the group.
-//
-// A tribe can have up to 50 groups (`too_many_tribe_groups`), and a member who is not a moderator can
-// create up to 5.
-var TribesCreateGroup = Method[CreateTribeGroupRequest, CreateTribeGroupResponse]{MethodInfo{Name: "Tribes.CreateGroup"}}
-
-// TribesGroups lists the groups of a tribe. The caller must be a member of the tribe. Invite-only groups are
-// included only if the caller is in them or has the DELETE_MESSAGES right.
-var TribesGroups = Method[TribeGroupsRequest, TribeGroupsResponse]{MethodInfo{Name: "Tribes.Groups", Query: true}}
-
-// TribesRemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe.
-var TribesRemoveGroup = Method[RemoveTribeGroupRequest, RemoveTribeGroupResponse]{MethodInfo{Name: "Tribes.RemoveGroup"}}
-
 // TypingType sends the caller's current activity to the other members as a Typed signal. Repeat it every few
 // seconds while the activity continues. The caller needs the SEND right.
 //
@@ -2187,18 +1803,402 @@ var TribesRemoveGroup = Method[RemoveTribeGroupRequest, RemoveTribeGroupResponse
 // `max_typing_members`, in discreet mode, or before the caller accepts a message request.
 var TypingType = Method[TypeRequest, TypeResponse]{MethodInfo{Name: "Typing.Type"}}
 
-// VaultPut creates or replaces an item, and emits VaultChanged. It fails with `vault_version_conflict` if another
-// device has changed the item since it was read, and with `vault_full` beyond 64 items.
-var VaultPut = Method[PutVaultItemRequest, PutVaultItemResponse]{MethodInfo{Name: "Vault.Put"}}
+// StaffRoles returns the roles that the caller can use. A server key that acts as a user has none.
+var StaffRoles = Method[StaffRolesRequest, StaffRolesResponse]{MethodInfo{Name: "Staff.Roles", Query: true}}
 
-// VaultGet returns an item, or fails with `vault_item_not_found`.
-var VaultGet = Method[GetVaultItemRequest, VaultEntry]{MethodInfo{Name: "Vault.Get", Query: true}}
+// StaffList returns all members of staff, sorted by user ID. It requires the ADMIN role.
+var StaffList = Method[ListStaffRequest, ListStaffResponse]{MethodInfo{Name: "Staff.List", Query: true}}
 
-// VaultList returns all items, without their `data`.
-var VaultList = Method[ListVaultRequest, ListVaultResponse]{MethodInfo{Name: "Vault.List", Query: true}}
+// StaffSet replaces another user's roles, shortly after it returns. It requires the ADMIN role.
+var StaffSet = Method[SetStaffRolesRequest, SetStaffRolesResponse]{MethodInfo{Name: "Staff.Set"}}
 
-// VaultDelete deletes an item and its file, and emits VaultChanged. Deleting a missing item has no effect.
-var VaultDelete = Method[DeleteVaultItemRequest, DeleteVaultItemResponse]{MethodInfo{Name: "Vault.Delete"}}
+// StaffGrant replaces a user's roles with a server key. The user need not have signed in yet.
+//
+// HTTP only. Requires a server key.
+var StaffGrant = Method[GrantStaffRolesRequest, GrantStaffRolesResponse]{MethodInfo{Name: "Staff.Grant", HTTPOnly: true, ServerKey: true}}
+
+// AuditList returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries
+// about the caller. With a filter, a page can be empty and still have a cursor.
+var AuditList = Method[ListAuditRequest, ListAuditResponse]{MethodInfo{Name: "Audit.List", Query: true}}
+
+// AuditMine returns the latest actions that concern the caller, newest first. It omits open cases and
+// confidential orders, and does not identify the member of staff.
+var AuditMine = Method[MyAuditRequest, MyAuditResponse]{MethodInfo{Name: "Audit.Mine", Always: true, Query: true}}
+
+// AuditCheckpoint returns a signed hash of the whole log. Store it outside the server, and pass it to
+// `kith audit verify` later. It requires the AUDITOR role or a server key.
+var AuditCheckpoint = Method[AuditCheckpointRequest, AuditCheckpointResponse]{MethodInfo{Name: "Audit.Checkpoint", Query: true}}
+
+// ServiceMessagesSend starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
+// need a second approver, so they are sent with Cases.Decide instead.
+var ServiceMessagesSend = Method[SendServiceMessageRequest, SendServiceMessageResponse]{MethodInfo{Name: "ServiceMessages.Send"}}
+
+// ServiceMessagesGet returns a service message or a dry run, with its progress.
+var ServiceMessagesGet = Method[GetServiceMessageRequest, GetServiceMessageResponse]{MethodInfo{Name: "ServiceMessages.Get", Query: true}}
+
+// ServiceMessagesList returns service messages, newest first. It omits dry runs, so a page can be short.
+var ServiceMessagesList = Method[ListServiceMessagesRequest, ListServiceMessagesResponse]{MethodInfo{Name: "ServiceMessages.List", Query: true}}
+
+// ServiceMessagesCancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled.
+var ServiceMessagesCancel = Method[CancelServiceMessageRequest, CancelServiceMessageResponse]{MethodInfo{Name: "ServiceMessages.Cancel"}}
+
+// ServiceMessagesGetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead.
+var ServiceMessagesGetSettings = Method[GetServiceSettingsRequest, GetServiceSettingsResponse]{MethodInfo{Name: "ServiceMessages.GetSettings", Always: true, Query: true}}
+
+// ServiceMessagesSetSettings opts the caller out of surveys, or back in.
+var ServiceMessagesSetSettings = Method[SetServiceSettingsRequest, SetServiceSettingsResponse]{MethodInfo{Name: "ServiceMessages.SetSettings", Always: true}}
+
+// ServiceMessagesSecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
+// it is available to suspended users.
+var ServiceMessagesSecurityNotices = Method[SecurityNoticesRequest, SecurityNoticesResponse]{MethodInfo{Name: "ServiceMessages.SecurityNotices", Always: true, Query: true}}
+
+// DataRightsGetRestriction returns whether the processing of the caller's data is restricted at their request.
+var DataRightsGetRestriction = Method[GetProcessingRestrictionRequest, GetProcessingRestrictionResponse]{MethodInfo{Name: "DataRights.GetRestriction", Always: true, Query: true}}
+
+// DataRightsEndRestriction ends the restriction, if there is one. It does not restore the withdrawn consents.
+var DataRightsEndRestriction = Method[EndProcessingRestrictionRequest, EndProcessingRestrictionResponse]{MethodInfo{Name: "DataRights.EndRestriction", Always: true}}
+
+// CasesOpen opens a support or rights request for the caller. Privacy staff can also open a rights request for
+// another user, a legal case or an incident. To report abuse, use Reports.Send. A user's rights request fails
+// with `identity_confirmation_required` unless they have recently confirmed a credential.
+var CasesOpen = Method[OpenCaseRequest, OpenCaseResponse]{MethodInfo{Name: "Cases.Open", Always: true}}
+
+// CasesReply adds a message from the requester, a reviewer's reply to the requester, or a note for reviewers.
+var CasesReply = Method[ReplyToCaseRequest, ReplyToCaseResponse]{MethodInfo{Name: "Cases.Reply", Always: true}}
+
+// CasesGet returns a case and the entries that the caller can read, oldest first. Staff and server keys must
+// call Claim first (`case_claim_required`).
+var CasesGet = Method[GetCaseRequest, GetCaseResponse]{MethodInfo{Name: "Cases.Get", Always: true, Query: true}}
+
+// CasesMine lists the caller's reports, appeals and requests, most recently updated first.
+var CasesMine = Method[MyCasesRequest, MyCasesResponse]{MethodInfo{Name: "Cases.Mine", Always: true, Query: true}}
+
+// CasesMarkRead clears the `unread` flag of one of the caller's cases.
+var CasesMarkRead = Method[MarkCaseReadRequest, MarkCaseReadResponse]{MethodInfo{Name: "Cases.MarkRead", Always: true}}
+
+// CasesList returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns
+// no personal data, and omits cases about the caller.
+var CasesList = Method[ListCasesRequest, ListCasesResponse]{MethodInfo{Name: "Cases.List", Query: true}}
+
+// CasesClaim records the caller's access in the audit log, and lets them read the case for 15 minutes. Unless
+// another reviewer has claimed the case, it also reserves the decision for that time. A tribe's moderators
+// do not need to claim cases.
+var CasesClaim = Method[ClaimCaseRequest, ClaimCaseResponse]{MethodInfo{Name: "Cases.Claim"}}
+
+// CasesMove transfers a case to another staff queue. A tribe's moderators use it to escalate a case to staff.
+// A support request that moves to the privacy queue becomes a rights request.
+var CasesMove = Method[MoveCaseRequest, MoveCaseResponse]{MethodInfo{Name: "Cases.Move"}}
+
+// CasesExtend doubles the time allowed for a case. Staff can do this once.
+var CasesExtend = Method[ExtendCaseRequest, ExtendCaseResponse]{MethodInfo{Name: "Cases.Extend"}}
+
+// CasesDecide applies a decision and closes the case. It fails with `case_already_decided` if another decision
+// came first. A decision that needs a second approver becomes the case's `proposal` instead. If a tribe's
+// moderator decides a case that is also in a staff queue, it stays open for staff.
+var CasesDecide = Method[DecideCaseRequest, DecideCaseResponse]{MethodInfo{Name: "Cases.Decide"}}
+
+// CasesApprove applies or rejects another reviewer's proposal. Its author can only reject it.
+var CasesApprove = Method[ApproveCaseRequest, ApproveCaseResponse]{MethodInfo{Name: "Cases.Approve"}}
+
+// ReportsSend reports a message, post, comment, album item, conversation or user that the caller can see, and copies
+// it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not
+// told who sent the report.
+//
+// A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`).
+var ReportsSend = Method[SendReportRequest, SendReportResponse]{MethodInfo{Name: "Reports.Send"}}
+
+// SanctionsList returns the caller's sanctions: active ones first, then newest first. It never identifies a
+// reporter or a reviewer.
+var SanctionsList = Method[ListSanctionsRequest, ListSanctionsResponse]{MethodInfo{Name: "Sanctions.List", Always: true, Query: true}}
+
+// SanctionsAppeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the
+// sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision.
+var SanctionsAppeal = Method[AppealSanctionRequest, AppealSanctionResponse]{MethodInfo{Name: "Sanctions.Appeal", Always: true}}
+
+// SanctionsHistory lists the sanctions of the user that a case is about. The case must be in the moderation queue,
+// and the caller must have claimed it.
+var SanctionsHistory = Method[SanctionHistoryRequest, ListSanctionsResponse]{MethodInfo{Name: "Sanctions.History", Query: true}}
+
+// SanctionsLift undoes one of the sanctions that History returns, without an appeal. The case can be closed.
+var SanctionsLift = Method[LiftSanctionRequest, LiftSanctionResponse]{MethodInfo{Name: "Sanctions.Lift"}}
+
+// DevelopersSet replaces the caller's contact details. Other developers cannot see them.
+var DevelopersSet = Method[SetDeveloperRequest, SetDeveloperResponse]{MethodInfo{Name: "Developers.Set", Always: true}}
+
+// AppsList returns the caller's contact details and apps, and the plans on offer.
+//
+// HTTP only.
+var AppsList = Method[ListAppsRequest, ListAppsResponse]{MethodInfo{Name: "Apps.List", Always: true, HTTPOnly: true, Query: true}}
+
+// AppsCreate creates an app on the default plan, and returns its client secret. Call Developers.Set first.
+//
+// HTTP only.
+var AppsCreate = Method[CreateAppRequest, CreateAppResponse]{MethodInfo{Name: "Apps.Create", HTTPOnly: true}}
+
+// AppsGet returns an app with its settings and its valid client secrets.
+//
+// HTTP only.
+var AppsGet = Method[GetAppRequest, GetAppResponse]{MethodInfo{Name: "Apps.Get", Always: true, HTTPOnly: true, Query: true}}
+
+// AppsSet changes the settings that Get lists. If any setting is invalid, nothing changes.
+//
+// HTTP only.
+var AppsSet = Method[SetAppRequest, SetAppResponse]{MethodInfo{Name: "Apps.Set", HTTPOnly: true}}
+
+// AppsRotateSecret returns a new client secret, and revokes the earlier ones after a grace period.
+//
+// HTTP only.
+var AppsRotateSecret = Method[RotateAppSecretRequest, RotateAppSecretResponse]{MethodInfo{Name: "Apps.RotateSecret", HTTPOnly: true}}
+
+// AppsUsage returns an app's quotas and its daily usage.
+//
+// HTTP only.
+var AppsUsage = Method[AppUsageRequest, AppUsageResponse]{MethodInfo{Name: "Apps.Usage", HTTPOnly: true, Query: true}}
+
+// AppsLink returns a link that opens the web client as an existing user of the app, for one hour.
+//
+// HTTP only.
+var AppsLink = Method[AppLinkRequest, AppLinkResponse]{MethodInfo{Name: "Apps.Link", HTTPOnly: true}}
+
+// AppsDelete permanently deletes an app with all its data, and ends its subscription without a refund.
+//
+// HTTP only.
+var AppsDelete = Method[DeleteAppRequest, DeleteAppResponse]{MethodInfo{Name: "Apps.Delete", Always: true, HTTPOnly: true}}
+
+// AppsCallbacks returns an app's callback rules and their recent deliveries.
+//
+// HTTP only.
+var AppsCallbacks = Method[AppCallbacksRequest, AppCallbacksResponse]{MethodInfo{Name: "Apps.Callbacks", HTTPOnly: true, Query: true}}
+
+// AppsAddCallback adds a callback rule, and returns its secret. The URL must be a public HTTPS address.
+//
+// HTTP only.
+var AppsAddCallback = Method[AddAppCallbackRequest, AddAppCallbackResponse]{MethodInfo{Name: "Apps.AddCallback", HTTPOnly: true}}
+
+// AppsRemoveCallback removes a callback rule.
+//
+// HTTP only.
+var AppsRemoveCallback = Method[RemoveAppCallbackRequest, RemoveAppCallbackResponse]{MethodInfo{Name: "Apps.RemoveCallback", HTTPOnly: true}}
+
+// AppsReplayCallbacks retries an app's failed post-send callbacks now.
+//
+// HTTP only.
+var AppsReplayCallbacks = Method[ReplayAppCallbacksRequest, ReplayAppCallbacksResponse]{MethodInfo{Name: "Apps.ReplayCallbacks", HTTPOnly: true}}
+
+// AppsSubscribe returns the URL of the provider's checkout page for a paid plan. It fails with
+// `app_already_subscribed` until the app's current subscription has ended.
+//
+// HTTP only.
+var AppsSubscribe = Method[SubscribeAppRequest, SubscribeAppResponse]{MethodInfo{Name: "Apps.Subscribe", HTTPOnly: true}}
+
+// AppsSetRenewal cancels or resumes an app's subscription. After a cancellation, the app returns to the
+// default plan at the end of the paid period.
+//
+// HTTP only.
+var AppsSetRenewal = Method[SetAppRenewalRequest, SetAppRenewalResponse]{MethodInfo{Name: "Apps.SetRenewal", Always: true, HTTPOnly: true}}
+
+// AppsRefresh fetches an app's subscription from the provider. Call it after checkout, because the provider's
+// webhook can be late.
+//
+// HTTP only.
+var AppsRefresh = Method[RefreshAppRequest, RefreshAppResponse]{MethodInfo{Name: "Apps.Refresh", HTTPOnly: true}}
+
+// UsersCreate creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
+// returns `created` as false.
+//
+// HTTP only. Requires a server key.
+var UsersCreate = Method[CreateUserRequest, CreateUserResponse]{MethodInfo{Name: "Users.Create", HTTPOnly: true, ServerKey: true}}
+
+// UsersList returns a page of the tenant's users, oldest first. It omits bots and the user `admin`.
+// A new item appears a moment after its creation.
+//
+// HTTP only. Requires a server key.
+var UsersList = Method[ListUsersRequest, ListUsersResponse]{MethodInfo{Name: "Users.List", HTTPOnly: true, Query: true, ServerKey: true}}
+
+// UsersGet returns a user's name, creation time, online status, suspension and metadata. It fails with
+// `user_not_found` if the user does not exist.
+//
+// HTTP only. Requires a server key.
+var UsersGet = Method[GetUserRequest, GetUserResponse]{MethodInfo{Name: "Users.Get", HTTPOnly: true, Query: true, ServerKey: true}}
+
+// UsersSuspend disconnects a user and blocks their access until Reinstate is called. A suspended user can
+// still appeal, contact support, export their data and delete their account.
+//
+// HTTP only. Requires a server key.
+var UsersSuspend = Method[SuspendUserRequest, SuspendUserResponse]{MethodInfo{Name: "Users.Suspend", HTTPOnly: true, ServerKey: true}}
+
+// UsersReinstate lifts all of a user's suspensions. It does nothing if the user is not suspended.
+//
+// HTTP only. Requires a server key.
+var UsersReinstate = Method[ReinstateUserRequest, ReinstateUserResponse]{MethodInfo{Name: "Users.Reinstate", HTTPOnly: true, ServerKey: true}}
+
+// UsersToken issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`.
+// With Kith's accounts, if the user has no credentials, the token's holder can add the first one, so the
+// token can serve as an invitation or restore access. Revoking the server key does not invalidate the
+// token; use Devices.SignOut for that.
+//
+// HTTP only. Requires a server key.
+var UsersToken = Method[UserTokenRequest, UserTokenResponse]{MethodInfo{Name: "Users.Token", HTTPOnly: true, ServerKey: true}}
+
+// UsersSetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike
+// Credentials.SetPassword, it does not check the password's strength.
+//
+// HTTP only. Requires a server key.
+var UsersSetPassword = Method[SetUserPasswordRequest, SetUserPasswordResponse]{MethodInfo{Name: "Users.SetPassword", HTTPOnly: true, ServerKey: true}}
+
+// UsersSetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total
+// 2 KiB. Other users cannot read them.
+//
+// HTTP only. Requires a server key.
+var UsersSetMetadata = Method[SetUserMetadataRequest, SetUserMetadataResponse]{MethodInfo{Name: "Users.SetMetadata", HTTPOnly: true, ServerKey: true}}
+
+// MemberDirectorySearch returns the users whose names match, oldest account first. It omits suspended users, users on either
+// side of a block, and minors whom the caller could not find by username. It fails with
+// `member_directory_disabled` if the directory is off, and with `account_limited` if the caller is limited.
+var MemberDirectorySearch = Method[SearchMemberDirectoryRequest, SearchMemberDirectoryResponse]{MethodInfo{Name: "MemberDirectory.Search", Query: true}}
+
+// ContactsSave adds a user to the caller's contacts, or renames an existing contact. It fails with
+// `too_many_contacts` if the caller has reached `max_contacts`.
+var ContactsSave = Method[SaveContactRequest, SaveContactResponse]{MethodInfo{Name: "Contacts.Save"}}
+
+// ContactsRemove removes a user from the caller's contacts. It does nothing if the user is not a contact.
+var ContactsRemove = Method[RemoveContactRequest, RemoveContactResponse]{MethodInfo{Name: "Contacts.Remove"}}
+
+// ContactsList returns a page of the caller's contacts.
+var ContactsList = Method[ListContactsRequest, ListContactsResponse]{MethodInfo{Name: "Contacts.List", Query: true}}
+
+// ContactsImport uploads entries from a phone's address book, and adds the matching users to the caller's
+// contacts. It fails with `contacts_consent_required` unless the caller has consented to the purpose
+// "contacts" (see Consents.Give).
+//
+// Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second.
+// A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is
+// indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up
+// later appear after several hours, with a notice in Notices.ListPeople. It stores only a keyed hash of
+// each number.
+//
+// Importing a number again updates its name. Send about 200 contacts per request to stay under the 64
+// KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails
+// with `too_many_contact_lookups`.
+var ContactsImport = Method[ImportContactsRequest, ImportContactsResponse]{MethodInfo{Name: "Contacts.Import"}}
+
+// ContactsForget deletes the caller's imported address book and the contacts that were added from it. Contacts
+// that the caller has since renamed with Save are kept. Withdrawing the "contacts" consent has the same
+// effect.
+var ContactsForget = Method[ForgetContactsRequest, ForgetContactsResponse]{MethodInfo{Name: "Contacts.Forget"}}
+
+// ContactsListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite
+// friends" screen. Each has a coarse count of the other users who imported the same number. A user who is
+// hidden from the caller is listed like an unregistered number.
+var ContactsListInvitable = Method[ListInvitableRequest, ListInvitableResponse]{MethodInfo{Name: "Contacts.ListInvitable", Query: true}}
+
+// FriendsRules returns how a user handles friend requests, and any questions that the sender must answer. Any
+// user may call it, typically before SendRequest.
+var FriendsRules = Method[FriendRulesRequest, FriendRulesResponse]{MethodInfo{Name: "Friends.Rules", Query: true}}
+
+// FriendsSetRules sets how the caller handles friend requests. It replaces the previous rule and questions, and
+// deletes the answers in pending requests. For users under 16, AT_ONCE and ANSWER fail with
+// `friend_approval_required`.
+var FriendsSetRules = Method[SetFriendRulesRequest, SetFriendRulesResponse]{MethodInfo{Name: "Friends.SetRules"}}
+
+// FriendsSendRequest sends a friend request to a user. If that user has already sent one to the caller, it
+// accepts their request instead. It does nothing if the two are friends or the caller's request is still
+// pending.
+//
+// It fails with `friend_requests_disabled` if the user accepts no requests, with
+// `friend_answers_required` if the number of answers is wrong, and with `too_many_friend_requests` after
+// `max_friend_requests` in 24 hours.
+var FriendsSendRequest = Method[SendFriendRequest, SendFriendResponse]{MethodInfo{Name: "Friends.SendRequest"}}
+
+// FriendsAccept accepts a friend request sent to the caller. It fails with `request_not_found` if the request
+// was canceled or has expired, and with `too_many_friends` if the caller has reached `max_friends`.
+var FriendsAccept = Method[AcceptFriendRequest, AcceptFriendResponse]{MethodInfo{Name: "Friends.Accept"}}
+
+// FriendsDecline declines a friend request without notifying the sender. New requests from the same sender are
+// not delivered until the declined one would have expired.
+var FriendsDecline = Method[DeclineFriendRequest, DeclineFriendResponse]{MethodInfo{Name: "Friends.Decline"}}
+
+// FriendsWithdraw cancels a friend request that the caller sent. It does nothing if there is no such request.
+var FriendsWithdraw = Method[WithdrawFriendRequest, WithdrawFriendResponse]{MethodInfo{Name: "Friends.Withdraw"}}
+
+// FriendsRemove ends a friendship for both users. It does nothing if they are not friends.
+var FriendsRemove = Method[RemoveFriendRequest, RemoveFriendResponse]{MethodInfo{Name: "Friends.Remove"}}
+
+// FriendsTag replaces a friend's star and tags. They are visible only to the caller, and are deleted when the
+// friendship ends. To give a friend a nickname, use Contacts.Save.
+var FriendsTag = Method[TagFriendRequest, TagFriendResponse]{MethodInfo{Name: "Friends.Tag"}}
+
+// FriendsList returns a page of the caller's friends.
+var FriendsList = Method[ListFriendsRequest, ListFriendsResponse]{MethodInfo{Name: "Friends.List", Query: true}}
+
+// FriendsRequests returns a page of the caller's pending friend requests, both received and sent.
+var FriendsRequests = Method[ListFriendRequestsRequest, ListFriendRequestsResponse]{MethodInfo{Name: "Friends.Requests", Query: true}}
+
+// FriendsAdd makes two users friends without a request. It requires a server key, and ignores the users' friend
+// rules and request limits. It fails with `too_many_friends` if either has reached `max_friends`, and with
+// `friendship_not_allowed` if one has blocked the other, or if only one is a minor.
+//
+// HTTP only. Requires a server key.
+var FriendsAdd = Method[AddFriendRequest, AddFriendResponse]{MethodInfo{Name: "Friends.Add", HTTPOnly: true, ServerKey: true}}
+
+// FriendsCheck returns one user's side of a friendship, including what would make Add fail. It requires a server key.
+//
+// HTTP only. Requires a server key.
+var FriendsCheck = Method[CheckFriendRequest, CheckFriendResponse]{MethodInfo{Name: "Friends.Check", HTTPOnly: true, Query: true, ServerKey: true}}
+
+// PresenceSetStatus sets the status text that is shown with the caller's presence, and sends StatusChanged to
+// the caller's devices. It fails with `status_too_long` beyond `max_status_chars`.
+var PresenceSetStatus = Method[SetStatusRequest, SetStatusResponse]{MethodInfo{Name: "Presence.SetStatus"}}
+
+// PrivacyGet returns the caller's privacy setting for every action.
+var PrivacyGet = Method[GetPrivacyRequest, GetPrivacyResponse]{MethodInfo{Name: "Privacy.Get", Query: true}}
+
+// PrivacySet sets the audience for an action, and keeps its exceptions. For users under 16, an audience wider
+// than CONTACTS fails with `audience_restricted_for_minors`.
+var PrivacySet = Method[SetPrivacyRequest, SetPrivacyResponse]{MethodInfo{Name: "Privacy.Set"}}
+
+// PrivacySetException allows or denies an action for specific users regardless of its audience, or removes such
+// exceptions. One call atomically changes up to `max_privacy_changes` users. It fails with
+// `too_many_privacy_exceptions` if the action would exceed `max_privacy_exceptions`.
+var PrivacySetException = Method[SetPrivacyExceptionRequest, SetPrivacyExceptionResponse]{MethodInfo{Name: "Privacy.SetException"}}
+
+// PrivacyExceptions returns a page of the caller's exceptions for an action.
+var PrivacyExceptions = Method[PrivacyExceptionsRequest, PrivacyExceptionsResponse]{MethodInfo{Name: "Privacy.Exceptions", Query: true}}
+
+// PrivacyExplain returns which actions the caller's settings allow for a user or audience, and the rule behind
+// each decision.
+var PrivacyExplain = Method[ExplainPrivacyRequest, ExplainPrivacyResponse]{MethodInfo{Name: "Privacy.Explain", Query: true}}
+
+// PrivacyBlock blocks a user without notifying them, and ends any friendship with them. Existing messages stay
+// readable for both users, but if the blocked user edits a message, its content is hidden from the
+// caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached
+// `max_blocked`.
+var PrivacyBlock = Method[BlockRequest, BlockResponse]{MethodInfo{Name: "Privacy.Block"}}
+
+// PrivacyUnblock unblocks a user. It is idempotent, and fails with `too_many_unblocks` after `max_blocked`
+// unblocks in a day.
+var PrivacyUnblock = Method[UnblockRequest, UnblockResponse]{MethodInfo{Name: "Privacy.Unblock"}}
+
+// PrivacyBlocked returns a page of the users that the caller has blocked.
+var PrivacyBlocked = Method[ListBlockedRequest, ListBlockedResponse]{MethodInfo{Name: "Privacy.Blocked", Query: true}}
+
+// ProfilesChange updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a
+// first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
+var ProfilesChange = Method[ChangeProfileRequest, ChangeProfileResponse]{MethodInfo{Name: "Profiles.Change"}}
+
+// ProfilesClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive.
+// Unless `relaxed_usernames` is set, they have 5 to 32 letters, digits and underscores, and start with a
+// letter. It fails with `username_taken` if another user or a public chat has the username.
+var ProfilesClaimName = Method[ClaimNameRequest, ClaimNameResponse]{MethodInfo{Name: "Profiles.ClaimName"}}
+
+// ProfilesDropName removes the caller's username. The username stays reserved for the caller for 30 minutes,
+// after which anyone can claim it.
+var ProfilesDropName = Method[DropNameRequest, DropNameResponse]{MethodInfo{Name: "Profiles.DropName"}}
+
+// ProfilesFind returns the ID of the user or public chat with a username. Any user may call it. It fails with
+// `username_not_found` if the username is unused, or if it belongs to a minor and the caller is an adult
+// stranger.
+var ProfilesFind = Method[FindNameRequest, FindNameResponse]{MethodInfo{Name: "Profiles.Find", Query: true}}
 
 // methods is sorted by name.
 var methods = []*MethodInfo{

@@ -70,187 +70,6 @@ export interface Methods {
    */
   'Messages.Export': [ExportMessagesRequest, ExportMessagesResponse];
   /**
-   * Pair adds an accessory to the caller's account and returns its ID. It is idempotent: pairing the same
-   * fingerprint again returns the existing ID. It fails with `too_many_accessories` at the limit set by
-   * the policy key `accessories`.
-   */
-  'Accessories.Pair': [PairAccessoryRequest, PairAccessoryResponse];
-  /**
-   * Rename changes the name of one of the caller's accessories. It fails with `accessory_not_found` if the
-   * ID is unknown.
-   */
-  'Accessories.Rename': [RenameAccessoryRequest, RenameAccessoryResponse];
-  /**
-   * Unpair deletes one of the caller's accessories, including its fingerprint. The name remains in the
-   * change log. Unpairing an unknown ID has no effect.
-   */
-  'Accessories.Unpair': [UnpairAccessoryRequest, UnpairAccessoryResponse];
-  /**
-   * List returns the caller's accessories and the last 100 changes to them. Log entries expire after
-   * `accessory_log_ttl`.
-   */
-  'Accessories.List': [ListAccessoriesRequest, ListAccessoriesResponse];
-  /**
-   * Export requests an export of the caller's data and notifies all their devices. The download becomes
-   * available after `export_delay` and stays available for `export_window`. If an export is already
-   * pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the
-   * previous one fails with `export_requested_recently`.
-   */
-  'Accounts.Export': [ExportRequest, ExportResponse];
-  /** GetExport returns the status of the caller's data export. */
-  'Accounts.GetExport': [GetExportRequest, GetExportResponse];
-  /**
-   * StopExport cancels the caller's data export, if there is one. A download in progress is aborted, and
-   * its file cannot be opened. A new device that is not yet trusted may also call it, because it may be
-   * the owner's only device.
-   */
-  'Accounts.StopExport': [StopExportRequest, StopExportResponse];
-  /**
-   * Delete permanently deletes the caller's account. If `account_delete_delay` is set, the account is
-   * locked for that period first, and CancelDelete can restore it until the period ends.
-   */
-  'Accounts.Delete': [DeleteAccountRequest, DeleteAccountResponse];
-  /**
-   * DeletionPolicy returns whether Delete also deletes the caller's messages, and how long the deletion
-   * can be canceled. Evidence in open staff cases and copies under a legal hold outlive the account. The
-   * response does not reveal whether any exist, so clients should always mention both exceptions.
-   */
-  'Accounts.DeletionPolicy': [DeletionPolicyRequest, DeletionPolicyResponse];
-  /** CancelDelete cancels the scheduled deletion of the caller's account. */
-  'Accounts.CancelDelete': [CancelAccountDeletionRequest, CancelAccountDeletionResponse];
-  /** Get returns when the caller's account was created, and its inactivity limit. */
-  'Accounts.Get': [GetAccountRequest, GetAccountResponse];
-  /**
-   * SetIdleDays sets how many days the caller's account may be inactive before it is deleted
-   * automatically. AccountIdle warns the user 30, 7 and 1 days in advance.
-   */
-  'Accounts.SetIdleDays': [SetIdleDaysRequest, SetIdleDaysResponse];
-  /**
-   * Declare sets the caller's age band from their birth date. If the caller is too young, the call
-   * succeeds and returns `refused_until`. Once the band is set, a date in a different band fails with
-   * `birth_date_already_set`; only staff, Correct or a token's `birthdate` claim can change it.
-   */
-  'Ages.Declare': [DeclareAgeRequest, DeclareAgeResponse];
-  /**
-   * Get returns the caller's age band, any age restrictions on their account, and the tenant's age
-   * settings.
-   */
-  'Ages.Get': [GetAgeRequest, GetAgeResponse];
-  /**
-   * Report reports a user's age as false, like Reports.Send with the reason FALSE_AGE. After 20 calls in a
-   * day, it fails with `too_many_age_reports`.
-   */
-  'Ages.Report': [ReportAgeRequest, ReportAgeResponse];
-  /**
-   * Review returns the age band of the user that an open case is about. The caller must be a moderator or
-   * privacy staff, and must have claimed the case.
-   */
-  'Ages.Review': [ReviewAgeRequest, ReviewAgeResponse];
-  /**
-   * Correct sets a user's age from a verified birth date. It requires a server key. Afterward, the
-   * `birthdate` claim in the user's tokens is ignored.
-   *
-   * If the user is too young, the call fails with `underage_erase_required` unless `erase` is set. With
-   * `erase`, the account is deleted immediately and permanently.
-   */
-  'Ages.Correct': [CorrectAgeRequest, CorrectAgeResponse];
-  /** Create publishes an empty album. It requires the SEND and ADD_TO_ALBUMS rights. */
-  'Albums.Create': [CreateAlbumRequest, CreateAlbumResponse];
-  /**
-   * Change updates an album's title, cover or sharing setting. Only the album's creator can call it; other
-   * users get `not_album_creator`.
-   */
-  'Albums.Change': [ChangeAlbumRequest, ChangeAlbumResponse];
-  /** List returns the albums in a tribe or on a page that the caller can read, newest first. */
-  'Albums.List': [ListAlbumsRequest, ListAlbumsResponse];
-  /**
-   * Get returns an album. It fails with `album_not_found` if the album does not exist or the caller cannot
-   * read it.
-   */
-  'Albums.Get': [GetAlbumRequest, GetAlbumResponse];
-  /** Items returns the album items that are visible to the caller, oldest first. */
-  'Albums.Items': [AlbumItemsRequest, AlbumItemsResponse];
-  /**
-   * Add adds images and videos that the caller has uploaded to an album. It requires the ADD_TO_ALBUMS
-   * right, and the album must be shared or created by the caller. Once an album contains items from other
-   * users, its audience cannot be widened.
-   *
-   * An album holds up to 500 items (`album_full`), and each user other than its creator can add up to 100.
-   * A file cannot be added again if another user removed it, or if it was removed after a removal request
-   * (`album_file_banned`).
-   */
-  'Albums.Add': [AddToAlbumRequest, AddToAlbumResponse];
-  /** Caption sets or clears an item's caption. Only the item's uploader can call it. */
-  'Albums.Caption': [CaptionAlbumItemRequest, CaptionAlbumItemResponse];
-  /**
-   * Remove deletes an item from an album. The album's creator and moderators can remove any item.
-   * Uploaders can remove their own items, even after leaving.
-   */
-  'Albums.Remove': [RemoveAlbumItemRequest, RemoveAlbumItemResponse];
-  /** Get returns the tenant's offer and the caller's status. */
-  'Premium.Get': [GetPremiumRequest, GetPremiumResponse];
-  /**
-   * Subscribe returns the URL of the provider's checkout page. It returns the same URL until that page is
-   * paid or expires. It fails with `premium_already_active` if the caller has premium.
-   */
-  'Premium.Subscribe': [SubscribePremiumRequest, SubscribePremiumResponse];
-  /**
-   * SetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the
-   * end of the paid period.
-   */
-  'Premium.SetRenewal': [SetPremiumRenewalRequest, SetPremiumRenewalResponse];
-  /**
-   * Refresh fetches the caller's subscription from the provider. Call it after checkout, because the
-   * provider's webhook can be late.
-   */
-  'Premium.Refresh': [RefreshPremiumRequest, RefreshPremiumResponse];
-  /**
-   * Grant gives a user premium, for example after a purchase in an app store. It replaces the previous
-   * grant, and does not affect a subscription. It requires a server key with the `users` scope.
-   */
-  'Premium.Grant': [GrantPremiumRequest, GrantPremiumResponse];
-  /** Set replaces the caller's contact details. Other developers cannot see them. */
-  'Developers.Set': [SetDeveloperRequest, SetDeveloperResponse];
-  /** List returns the caller's contact details and apps, and the plans on offer. */
-  'Apps.List': [ListAppsRequest, ListAppsResponse];
-  /** Create creates an app on the default plan, and returns its client secret. Call Developers.Set first. */
-  'Apps.Create': [CreateAppRequest, CreateAppResponse];
-  /** Get returns an app with its settings and its valid client secrets. */
-  'Apps.Get': [GetAppRequest, GetAppResponse];
-  /** Set changes the settings that Get lists. If any setting is invalid, nothing changes. */
-  'Apps.Set': [SetAppRequest, SetAppResponse];
-  /** RotateSecret returns a new client secret, and revokes the earlier ones after a grace period. */
-  'Apps.RotateSecret': [RotateAppSecretRequest, RotateAppSecretResponse];
-  /** Usage returns an app's quotas and its daily usage. */
-  'Apps.Usage': [AppUsageRequest, AppUsageResponse];
-  /** Link returns a link that opens the web client as an existing user of the app, for one hour. */
-  'Apps.Link': [AppLinkRequest, AppLinkResponse];
-  /** Delete permanently deletes an app with all its data, and ends its subscription without a refund. */
-  'Apps.Delete': [DeleteAppRequest, DeleteAppResponse];
-  /** Callbacks returns an app's callback rules and their recent deliveries. */
-  'Apps.Callbacks': [AppCallbacksRequest, AppCallbacksResponse];
-  /** AddCallback adds a callback rule, and returns its secret. The URL must be a public HTTPS address. */
-  'Apps.AddCallback': [AddAppCallbackRequest, AddAppCallbackResponse];
-  /** RemoveCallback removes a callback rule. */
-  'Apps.RemoveCallback': [RemoveAppCallbackRequest, RemoveAppCallbackResponse];
-  /** ReplayCallbacks retries an app's failed post-send callbacks now. */
-  'Apps.ReplayCallbacks': [ReplayAppCallbacksRequest, ReplayAppCallbacksResponse];
-  /**
-   * Subscribe returns the URL of the provider's checkout page for a paid plan. It fails with
-   * `app_already_subscribed` until the app's current subscription has ended.
-   */
-  'Apps.Subscribe': [SubscribeAppRequest, SubscribeAppResponse];
-  /**
-   * SetRenewal cancels or resumes an app's subscription. After a cancellation, the app returns to the
-   * default plan at the end of the paid period.
-   */
-  'Apps.SetRenewal': [SetAppRenewalRequest, SetAppRenewalResponse];
-  /**
-   * Refresh fetches an app's subscription from the provider. Call it after checkout, because the provider's
-   * webhook can be late.
-   */
-  'Apps.Refresh': [RefreshAppRequest, RefreshAppResponse];
-  /**
    * List returns the available assistants and the caller's remaining quota of questions
    * (`assistant_questions_per_day`).
    */
@@ -306,92 +125,6 @@ export interface Methods {
    * security log.
    */
   'Assistants.Audit': [AuditUsageRequest, ListUsageResponse];
-  /** Roles returns the roles that the caller can use. A server key that acts as a user has none. */
-  'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
-  /** List returns all members of staff, sorted by user ID. It requires the ADMIN role. */
-  'Staff.List': [ListStaffRequest, ListStaffResponse];
-  /** Set replaces another user's roles, shortly after it returns. It requires the ADMIN role. */
-  'Staff.Set': [SetStaffRolesRequest, SetStaffRolesResponse];
-  /** Grant replaces a user's roles with a server key. The user need not have signed in yet. */
-  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
-  /**
-   * List returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries
-   * about the caller. With a filter, a page can be empty and still have a cursor.
-   */
-  'Audit.List': [ListAuditRequest, ListAuditResponse];
-  /**
-   * Mine returns the latest actions that concern the caller, newest first. It omits open cases and
-   * confidential orders, and does not identify the member of staff.
-   */
-  'Audit.Mine': [MyAuditRequest, MyAuditResponse];
-  /**
-   * Checkpoint returns a signed hash of the whole log. Store it outside the server, and pass it to
-   * `kith audit verify` later. It requires the AUDITOR role or a server key.
-   */
-  'Audit.Checkpoint': [AuditCheckpointRequest, AuditCheckpointResponse];
-  /**
-   * Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
-   * need a second approver, so they are sent with Cases.Decide instead.
-   */
-  'ServiceMessages.Send': [SendServiceMessageRequest, SendServiceMessageResponse];
-  /** Get returns a service message or a dry run, with its progress. */
-  'ServiceMessages.Get': [GetServiceMessageRequest, GetServiceMessageResponse];
-  /** List returns service messages, newest first. It omits dry runs, so a page can be short. */
-  'ServiceMessages.List': [ListServiceMessagesRequest, ListServiceMessagesResponse];
-  /** Cancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled. */
-  'ServiceMessages.Cancel': [CancelServiceMessageRequest, CancelServiceMessageResponse];
-  /** GetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead. */
-  'ServiceMessages.GetSettings': [GetServiceSettingsRequest, GetServiceSettingsResponse];
-  /** SetSettings opts the caller out of surveys, or back in. */
-  'ServiceMessages.SetSettings': [SetServiceSettingsRequest, SetServiceSettingsResponse];
-  /**
-   * SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
-   * it is available to suspended users.
-   */
-  'ServiceMessages.SecurityNotices': [SecurityNoticesRequest, SecurityNoticesResponse];
-  /** GetRestriction returns whether the processing of the caller's data is restricted at their request. */
-  'DataRights.GetRestriction': [GetProcessingRestrictionRequest, GetProcessingRestrictionResponse];
-  /** EndRestriction ends the restriction, if there is one. It does not restore the withdrawn consents. */
-  'DataRights.EndRestriction': [EndProcessingRestrictionRequest, EndProcessingRestrictionResponse];
-  /**
-   * Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
-   * returns `created` as false.
-   */
-  'Users.Create': [CreateUserRequest, CreateUserResponse];
-  /**
-   * List returns a page of the tenant's users, oldest first. It omits bots and the user `admin`.
-   * A new item appears a moment after its creation.
-   */
-  'Users.List': [ListUsersRequest, ListUsersResponse];
-  /**
-   * Get returns a user's name, creation time, online status, suspension and metadata. It fails with
-   * `user_not_found` if the user does not exist.
-   */
-  'Users.Get': [GetUserRequest, GetUserResponse];
-  /**
-   * Suspend disconnects a user and blocks their access until Reinstate is called. A suspended user can
-   * still appeal, contact support, export their data and delete their account.
-   */
-  'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
-  /** Reinstate lifts all of a user's suspensions. It does nothing if the user is not suspended. */
-  'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
-  /**
-   * Token issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`.
-   * With Kith's accounts, if the user has no credentials, the token's holder can add the first one, so the
-   * token can serve as an invitation or restore access. Revoking the server key does not invalidate the
-   * token; use Devices.SignOut for that.
-   */
-  'Users.Token': [UserTokenRequest, UserTokenResponse];
-  /**
-   * SetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike
-   * Credentials.SetPassword, it does not check the password's strength.
-   */
-  'Users.SetPassword': [SetUserPasswordRequest, SetUserPasswordResponse];
-  /**
-   * SetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total
-   * 2 KiB. Other users cannot read them.
-   */
-  'Users.SetMetadata': [SetUserMetadataRequest, SetUserMetadataResponse];
   /**
    * Create sends a poll or quiz as a new message. The caller needs the SEND and SEND_POLLS rights. An
    * anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
@@ -451,107 +184,116 @@ export interface Methods {
   /** Rotate returns a new token for the caller's bot, and revokes the old one. */
   'BotTokens.Rotate': [RotateBotTokenRequest, RotateBotTokenResponse];
   /**
-   * Set adds a post to the caller's favorites, moves it to another folder, or removes it. It fails with
-   * `too_many_favorites` if the caller already has 500.
+   * Allow records the caller's consent to send queries to a bot. First warn the user that the bot receives
+   * what they type. A user can allow 100 bots; beyond that, the oldest consent is revoked.
    */
-  'Favourites.Set': [SetFavouriteRequest, SetFavouriteResponse];
-  /** List returns all of the caller's favorites, newest first. */
-  'Favourites.List': [ListFavouritesRequest, ListFavouritesResponse];
+  'Inline.Allow': [AllowInlineBotRequest, AllowInlineBotResponse];
+  /** Revoke withdraws the caller's consent for a bot, and deletes the bot's rating. */
+  'Inline.Revoke': [RevokeInlineBotRequest, RevokeInlineBotResponse];
+  /** List returns the bots that the caller has allowed, and the ones to suggest when a message starts with "@". */
+  'Inline.List': [ListInlineBotsRequest, ListInlineBotsResponse];
   /**
-   * Record adds a post or tribe to the caller's history, unless the history is paused. The 300 most recent
-   * entries are kept, and each expires after `browsing_ttl`.
-   */
-  'Browsing.Record': [RecordBrowsingRequest, RecordBrowsingResponse];
-  /** List returns the caller's entire history, most recently viewed first. */
-  'Browsing.List': [ListBrowsedRequest, ListBrowsedResponse];
-  /** Pause pauses or resumes the caller's history. Existing entries are kept. */
-  'Browsing.Pause': [PauseBrowsingRequest, PauseBrowsingResponse];
-  /** Delete removes one entry from the caller's history, or clears the history. */
-  'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
-  /**
-   * Join starts a call, or joins the conversation's current call. To answer, set `call_id`: if that call has
-   * ended, Join fails with `call_ended` and rings no one.
+   * Query sends a query to a bot, and returns its results. The bot learns the caller's name and username and
+   * the type of the chat, but not which chat it is.
    *
-   * It fails with `answered_elsewhere` if another of the caller's devices is in the call, and with `call_full`.
-   * A device that joins again, such as after a reload, gets a new participant ID. After 10 unanswered calls in an
-   * hour, starting another one fails with `too_many_unanswered_calls`.
+   * It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10
+   * seconds, or when the caller's next query replaces it.
    */
-  'Calls.Join': [JoinCallRequest, JoinCallResponse];
-  /** Leave cancels, declines or hangs up. It does nothing if the call has ended. */
-  'Calls.Leave': [LeaveCallRequest, LeaveCallResponse];
+  'Inline.Query': [InlineQueryRequest, InlineQueryResponse];
+  /** Thumbnail returns a result's thumbnail. The server fetches it, so the bot never sees the user's IP address. */
+  'Inline.Thumbnail': [InlineThumbnailRequest, InlineThumbnailResponse];
   /**
-   * Signal sends a CallSignaled event to another joined participant. The server never stores it, and it may be
-   * lost, so repeat it until the peer acknowledges it.
+   * Prepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If
+   * the result has a file, Prepare stores a copy as one of the caller's files.
    */
-  'Calls.Signal': [SignalCallRequest, SignalCallResponse];
+  'Inline.Prepare': [PrepareInlineResultRequest, InlineMessage];
+  /** Capabilities returns the translation and transcription providers, and the supported target languages. */
+  'Translations.Capabilities': [TranslationCapabilitiesRequest, TranslationCapabilitiesResponse];
   /**
-   * Stay is a joined device's heartbeat. Call it every 20 seconds; the server removes a device after 60 seconds
-   * without one. It fails with `call_ended` or `not_in_call`.
+   * Translate translates the text or caption of a message or post that the caller can read. To translate a
+   * whole chat, call it for each message as it scrolls into view. The result is machine-generated, so
+   * render it as plain text.
+   *
+   * It fails with `translation_consent_required` without the "translation" consent, and with
+   * `daily_translation_limit_reached` beyond `translated_chars_per_day`.
    */
-  'Calls.Stay': [StayInCallRequest, StayInCallResponse];
-  /** Get returns the conversation's current call. Call it when you open a chat, and after a reconnect. */
-  'Calls.Get': [GetCallRequest, GetCallResponse];
-  /** ListIncoming returns the calls that are ringing for the caller. Call it after connecting. */
-  'Calls.ListIncoming': [ListIncomingCallsRequest, ListIncomingCallsResponse];
+  'Translations.Translate': [TranslateRequest, TranslateResponse];
   /**
-   * Servers returns the media servers and credentials for a joined device. Call it again before every ICE
-   * restart: if the call's relay is down, it moves the whole call to another one.
+   * Transcribe converts a voice message or a video of up to 5 minutes to text. The provider receives only
+   * the audio track. The caller must be able to read the message, and the call can take several minutes.
+   *
+   * It fails with `transcription_consent_required` without the "transcription" consent, and with
+   * `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium,
+   * other users get `premium_required`.
    */
-  'Calls.Servers': [CallServersRequest, CallServersResponse];
+  'Translations.Transcribe': [TranscribeRequest, TranscribeResponse];
   /**
-   * Open opens a support or rights request for the caller. Privacy staff can also open a rights request for
-   * another user, a legal case or an incident. To report abuse, use Reports.Send. A user's rights request fails
-   * with `identity_confirmation_required` unless they have recently confirmed a credential.
+   * List returns all data processors, based on the server's current configuration. Any user, or a server
+   * key with read access, can call it.
    */
-  'Cases.Open': [OpenCaseRequest, OpenCaseResponse];
-  /** Reply adds a message from the requester, a reviewer's reply to the requester, or a note for reviewers. */
-  'Cases.Reply': [ReplyToCaseRequest, ReplyToCaseResponse];
+  'Processors.List': [ListProcessorsRequest, ListProcessorsResponse];
+  /** Form returns an invoice with its payment provider and the caller's saved details. */
+  'Payments.Form': [PaymentFormRequest, PaymentFormResponse];
   /**
-   * Get returns a case and the entries that the caller can read, oldest first. Staff and server keys must
-   * call Claim first (`case_claim_required`).
+   * Begin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the
+   * invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the
+   * address to the bot, which has 10 seconds to offer shipping options.
    */
-  'Cases.Get': [GetCaseRequest, GetCaseResponse];
-  /** Mine lists the caller's reports, appeals and requests, most recently updated first. */
-  'Cases.Mine': [MyCasesRequest, MyCasesResponse];
-  /** MarkRead clears the `unread` flag of one of the caller's cases. */
-  'Cases.MarkRead': [MarkCaseReadRequest, MarkCaseReadResponse];
+  'Payments.Begin': [BeginPaymentRequest, BeginPaymentResponse];
   /**
-   * List returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns
-   * no personal data, and omits cases about the caller.
+   * Checkout returns the provider's page for an order that is READY. The page is valid for 30 minutes, and
+   * a retry returns the same page.
    */
-  'Cases.List': [ListCasesRequest, ListCasesResponse];
+  'Payments.Checkout': [PaymentCheckoutRequest, PaymentCheckoutResponse];
+  /** GetOrder returns one of the caller's orders. An order is deleted 24 hours after it ends. */
+  'Payments.GetOrder': [GetPaymentOrderRequest, GetPaymentOrderResponse];
+  /** Saved returns the caller's saved details, and the providers that may store their cards. */
+  'Payments.Saved': [SavedPaymentDataRequest, SavedPaymentDataResponse];
   /**
-   * Claim records the caller's access in the audit log, and lets them read the case for 15 minutes. Unless
-   * another reviewer has claimed the case, it also reserves the decision for that time. A tribe's moderators
-   * do not need to claim cases.
+   * Forget deletes the caller's saved details, cancels their unpaid orders, and asks each provider to delete
+   * their cards. Saved shows the progress.
    */
-  'Cases.Claim': [ClaimCaseRequest, ClaimCaseResponse];
+  'Payments.Forget': [ForgetPaymentDataRequest, ForgetPaymentDataResponse];
+  /** SetProvider connects the caller's bot to a Stripe account. An empty key disconnects it. */
+  'Payments.SetProvider': [SetPaymentProviderRequest, PaymentProviderInfo];
+  /** GetProvider returns the payment settings of the caller's bot, without its secrets. */
+  'Payments.GetProvider': [GetPaymentProviderRequest, PaymentProviderInfo];
+  /** Get returns the tenant's offer and the caller's status. */
+  'Premium.Get': [GetPremiumRequest, GetPremiumResponse];
   /**
-   * Move transfers a case to another staff queue. A tribe's moderators use it to escalate a case to staff.
-   * A support request that moves to the privacy queue becomes a rights request.
+   * Subscribe returns the URL of the provider's checkout page. It returns the same URL until that page is
+   * paid or expires. It fails with `premium_already_active` if the caller has premium.
    */
-  'Cases.Move': [MoveCaseRequest, MoveCaseResponse];
-  /** Extend doubles the time allowed for a case. Staff can do this once. */
-  'Cases.Extend': [ExtendCaseRequest, ExtendCaseResponse];
+  'Premium.Subscribe': [SubscribePremiumRequest, SubscribePremiumResponse];
   /**
-   * Decide applies a decision and closes the case. It fails with `case_already_decided` if another decision
-   * came first. A decision that needs a second approver becomes the case's `proposal` instead. If a tribe's
-   * moderator decides a case that is also in a staff queue, it stays open for staff.
+   * SetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the
+   * end of the paid period.
    */
-  'Cases.Decide': [DecideCaseRequest, DecideCaseResponse];
-  /** Approve applies or rejects another reviewer's proposal. Its author can only reject it. */
-  'Cases.Approve': [ApproveCaseRequest, ApproveCaseResponse];
+  'Premium.SetRenewal': [SetPremiumRenewalRequest, SetPremiumRenewalResponse];
   /**
-   * Missed returns the most important messages in a range of one conversation. The range defaults to the
-   * caller's unread messages. The caller must be able to read the conversation.
+   * Refresh fetches the caller's subscription from the provider. Call it after checkout, because the
+   * provider's webhook can be late.
    */
-  'Catchup.Missed': [MissedRequest, MissedResponse];
+  'Premium.Refresh': [RefreshPremiumRequest, RefreshPremiumResponse];
   /**
-   * Overview summarizes up to 8 of the caller's unread chats, with up to 3 highlights each. Chats that
-   * mention the caller come first, then direct chats, then the rest by recency. Message requests and
-   * hidden chats are omitted. Muted and archived chats are included only if they mention the caller.
+   * Grant gives a user premium, for example after a purchase in an app store. It replaces the previous
+   * grant, and does not affect a subscription. It requires a server key with the `users` scope.
    */
-  'Catchup.Overview': [MissedOverviewRequest, MissedOverviewResponse];
+  'Premium.Grant': [GrantPremiumRequest, GrantPremiumResponse];
+  /**
+   * Get returns an ad for a channel, or nothing. Premium users and minors never get one. Call it when the
+   * user opens the channel, and cache the result for 5 minutes.
+   */
+  'Sponsored.Get': [GetSponsoredRequest, GetSponsoredResponse];
+  /**
+   * Record reports what the caller did with an ad. The server stores only daily totals, and which ads the
+   * caller has hidden. It ignores an ad that Get would not return.
+   */
+  'Sponsored.Record': [RecordSponsoredRequest, RecordSponsoredResponse];
+  /** GetTopic returns a channel's topic and language. The caller must be a subscriber. */
+  'Sponsored.GetTopic': [GetChannelTopicRequest, GetChannelTopicResponse];
+  /** SetTopic replaces a channel's topic and language. It requires the CHANGE_SETTINGS right. */
+  'Sponsored.SetTopic': [SetChannelTopicRequest, SetChannelTopicResponse];
   /** Create creates a channel owned by the caller. Any user can call it. */
   'Channels.Create': [CreateChannelRequest, CreateChannelResponse];
   /** Change updates channel-specific settings. It requires the CHANGE_SETTINGS right. */
@@ -567,86 +309,6 @@ export interface Methods {
    * and pages, see Posts.View.
    */
   'Channels.Views': [ViewsRequest, ViewsResponse];
-  /**
-   * Open returns the ID of a post's thread, creating the thread if necessary. It is idempotent. It fails
-   * with `post_not_found` if the caller cannot read the post.
-   */
-  'Comments.Open': [OpenThreadRequest, OpenThreadResponse];
-  /**
-   * List returns a page of a post's top-level comments, or of the replies to one comment. It fails with
-   * `post_not_found` if the caller cannot read the post.
-   */
-  'Comments.List': [ListCommentsRequest, ListCommentsResponse];
-  /**
-   * Give records the caller's consent to a purpose. It is idempotent. It fails with `consent_text_changed`
-   * if `version` is outdated, and with `guardian_approval_required` if the caller needs a guardian's
-   * approval for the purpose.
-   */
-  'Consents.Give': [GiveConsentRequest, GiveConsentResponse];
-  /** Withdraw withdraws the caller's consent to a purpose, and deletes the data stored for that purpose. */
-  'Consents.Withdraw': [WithdrawConsentRequest, WithdrawConsentResponse];
-  /** List returns every purpose that this server offers, and whether the caller has consented to it. */
-  'Consents.List': [ListConsentsRequest, ListConsentsResponse];
-  /** History returns a page of the caller's consents and withdrawals for one purpose, newest first. */
-  'Consents.History': [ConsentHistoryRequest, ConsentHistoryResponse];
-  /**
-   * Save adds a user to the caller's contacts, or renames an existing contact. It fails with
-   * `too_many_contacts` if the caller has reached `max_contacts`.
-   */
-  'Contacts.Save': [SaveContactRequest, SaveContactResponse];
-  /** Remove removes a user from the caller's contacts. It does nothing if the user is not a contact. */
-  'Contacts.Remove': [RemoveContactRequest, RemoveContactResponse];
-  /** List returns a page of the caller's contacts. */
-  'Contacts.List': [ListContactsRequest, ListContactsResponse];
-  /**
-   * Import uploads entries from a phone's address book, and adds the matching users to the caller's
-   * contacts. It fails with `contacts_consent_required` unless the caller has consented to the purpose
-   * "contacts" (see Consents.Give).
-   *
-   * Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second.
-   * A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is
-   * indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up
-   * later appear after several hours, with a notice in Notices.ListPeople. It stores only a keyed hash of
-   * each number.
-   *
-   * Importing a number again updates its name. Send about 200 contacts per request to stay under the 64
-   * KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails
-   * with `too_many_contact_lookups`.
-   */
-  'Contacts.Import': [ImportContactsRequest, ImportContactsResponse];
-  /**
-   * Forget deletes the caller's imported address book and the contacts that were added from it. Contacts
-   * that the caller has since renamed with Save are kept. Withdrawing the "contacts" consent has the same
-   * effect.
-   */
-  'Contacts.Forget': [ForgetContactsRequest, ForgetContactsResponse];
-  /**
-   * ListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite
-   * friends" screen. Each has a coarse count of the other users who imported the same number. A user who is
-   * hidden from the caller is listed like an unregistered number.
-   */
-  'Contacts.ListInvitable': [ListInvitableRequest, ListInvitableResponse];
-  /** List returns the devices on which the caller is signed in. */
-  'Devices.List': [ListDevicesRequest, ListDevicesResponse];
-  /**
-   * SignOut signs out one of the caller's devices, or all except the current one. It closes their
-   * connections and invalidates their tokens; a device can sign in again with a newer token. It fails with
-   * `device_not_found` if the device is not signed in.
-   */
-  'Devices.SignOut': [SignOutDeviceRequest, SignOutDeviceResponse];
-  /**
-   * Requirements returns the steps that the caller must complete before they can use the server.
-   *
-   * While a requirement is unmet, the user's connections are closed with code 4503, and most HTTP calls
-   * fail with the code `restricted`. When that happens, call POST /v1/Devices.Requirements, show each
-   * requirement to the user, call the corresponding method over HTTP, and reconnect.
-   */
-  'Devices.Requirements': [RequirementsRequest, RequirementsResponse];
-  /**
-   * Report adds counts to today's totals. Reports are best effort, so do not retry them. It fails with
-   * `diagnostics_consent_required` without the "diagnostics" consent.
-   */
-  'Diagnostics.Report': [ReportDiagnosticsRequest, ReportDiagnosticsResponse];
   /**
    * Set assigns or removes a user's mark. Only the operator can call it, with `kith mark` or a server key
    * that may moderate.
@@ -720,12 +382,6 @@ export interface Methods {
    */
   'Dialogs.MarkUnread': [MarkUnreadRequest, MarkUnreadResponse];
   /**
-   * Search returns the users whose names match, oldest account first. It omits suspended users, users on either
-   * side of a block, and minors whom the caller could not find by username. It fails with
-   * `member_directory_disabled` if the directory is off, and with `account_limited` if the caller is limited.
-   */
-  'MemberDirectory.Search': [SearchMemberDirectoryRequest, SearchMemberDirectoryResponse];
-  /**
    * Open returns the caller's direct conversation with another user, creating it if needed.
    *
    * The recipient's privacy rules determine the result. If the caller may message them, the conversation
@@ -772,227 +428,6 @@ export interface Methods {
    * and is rate-limited per IP address. It fails with `invite_not_found` if the link does not work.
    */
   'InvitePreviews.Get': [GetInvitePreviewRequest, GetInvitePreviewResponse];
-  /** List returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`. */
-  'Notices.List': [ActivityRequest, ActivityResponse];
-  /** MarkSeen marks the caller's notices as read. */
-  'Notices.MarkSeen': [MarkActivitySeenRequest, MarkActivitySeenResponse];
-  /**
-   * ListPeople returns the caller's notices about friends, followers and contacts, newest first. The server
-   * keeps up to 20 of each kind, each for `activity_ttl`.
-   *
-   * To limit spam, a user receives about 20 notices of one kind per day at most, and one of each kind per
-   * week about the same person. Use Friends.Requests and the Pages service for the complete lists.
-   */
-  'Notices.ListPeople': [ListPersonNoticesRequest, ListPersonNoticesResponse];
-  /** MarkPeopleSeen marks the notices that ListPeople returns as read. */
-  'Notices.MarkPeopleSeen': [MarkPersonNoticesSeenRequest, MarkPersonNoticesSeenResponse];
-  /**
-   * Create publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights.
-   * Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups
-   * are canceled.
-   */
-  'Meetups.Create': [CreateMeetupRequest, CreateMeetupResponse];
-  /**
-   * Get returns one date of a meetup. It fails with `post_not_found` if the meetup does not exist or the
-   * caller cannot read it.
-   */
-  'Meetups.Get': [GetMeetupRequest, GetMeetupResponse];
-  /** List returns a tribe's upcoming and ongoing meetup dates that the caller can read, earliest first. */
-  'Meetups.List': [ListMeetupsRequest, ListMeetupsResponse];
-  /**
-   * Mine returns the caller's next 50 meetup dates across all their tribes. It includes dates that they
-   * organize, and dates for which their RSVP is GOING, MAYBE or WAITING.
-   */
-  'Meetups.Mine': [MyMeetupsRequest, MyMeetupsResponse];
-  /**
-   * Change updates a meetup's details for all its dates. Only the organizer can call it. New seats are
-   * assigned to the waitlist, and `seats` cannot be less than the number already taken. Attendees are
-   * notified if the area or address changes.
-   */
-  'Meetups.Change': [ChangeMeetupRequest, ChangeMeetupResponse];
-  /**
-   * Move reschedules one date of a meetup and notifies its attendees. Only the organizer can call it. The
-   * date must stay between the previous and next dates. RSVPs are kept.
-   */
-  'Meetups.Move': [MoveMeetupRequest, MoveMeetupResponse];
-  /**
-   * Cancel permanently cancels one date or all remaining dates of a meetup, and notifies the attendees.
-   * Only the organizer and moderators can call it.
-   */
-  'Meetups.Cancel': [CancelMeetupRequest, CancelMeetupResponse];
-  /**
-   * Answer sets or withdraws the caller's RSVP for a date. The caller must be a member of the tribe.
-   *
-   * GOING reserves seats for the caller and their guests, or adds them to the waitlist. The waitlist is
-   * strictly first come, first served: if the first user needs three seats and only two are free, those
-   * two stay empty. Adding guests to an existing reservation fails, and leaves it unchanged, if there are
-   * too few seats or the waitlist is not empty.
-   *
-   * An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the
-   * post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone
-   * they know.
-   */
-  'Meetups.Answer': [AnswerMeetupRequest, AnswerMeetupResponse];
-  /**
-   * Attendees lists the users with a given RSVP state, in the order in which they responded. The organizer
-   * sees everyone. Other members can list only GOING and MAYBE, and do not see `unlisted` users, users who
-   * hide their profile from them, or minors who do not know them.
-   */
-  'Meetups.Attendees': [MeetupAttendeesRequest, MeetupAttendeesResponse];
-  /**
-   * RemoveAttendee removes a user from a date's attendees or waitlist. Only the organizer can call it. The
-   * user cannot RSVP to that date again until the organizer calls it with `undo`.
-   */
-  'Meetups.RemoveAttendee': [RemoveAttendeeRequest, RemoveAttendeeResponse];
-  /**
-   * CheckIn marks an attendee who has a seat as arrived. Only the organizer can call it, from 12 hours
-   * before the date starts until it ends.
-   */
-  'Meetups.CheckIn': [CheckInRequest, CheckInResponse];
-  /**
-   * Download returns a meetup's dates as an iCalendar file (RFC 5545). The file is a snapshot; use
-   * Calendars for a feed that stays up to date.
-   */
-  'Meetups.Download': [DownloadMeetupRequest, DownloadMeetupResponse];
-  /**
-   * Open creates a calendar feed. Call List to get its URL. If the feed already exists, it gets a
-   * new URL and the old one stops working.
-   */
-  'Calendars.Open': [OpenCalendarRequest, OpenCalendarResponse];
-  /** List returns the caller's calendar feeds. */
-  'Calendars.List': [ListCalendarsRequest, ListCalendarsResponse];
-  /** Close deletes one of the caller's calendar feeds, so that its URL stops working. */
-  'Calendars.Close': [CloseCalendarRequest, CloseCalendarResponse];
-  /**
-   * Find returns the items that match all filters in the request, roughly ordered from most to fewest
-   * members. A search for the kind MEETUP is ordered by date instead. A request without filters returns
-   * everything except pages.
-   *
-   * Minors can search only for tribes, groups and channels, and cannot filter by district
-   * (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off.
-   */
-  'Discovery.Find': [DiscoverRequest, DiscoverResponse];
-  /**
-   * Recommend suggests tribes that the caller has not joined, along with public posts and meetups, and
-   * gives a reason for each. The caller must be an adult who has consented to the purpose
-   * "recommendations". Suggestions are based on the caller's interests and on the tags and areas of the
-   * caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of
-   * the tribes in the caller's browsing history (Browsing.List).
-   */
-  'Discovery.Recommend': [RecommendRequest, RecommendResponse];
-  /**
-   * Dismiss stops an item from being recommended to the caller again. Dismissing a tribe also dismisses
-   * its posts and meetups. The 500 most recent dismissals are kept until the caller withdraws consent.
-   */
-  'Discovery.Dismiss': [DismissRecommendedRequest, DismissRecommendedResponse];
-  /**
-   * SetPage sets the tags and district under which the caller's page is listed. It requires consent to the
-   * purpose "listed_page". Withdrawing that consent deletes both values.
-   */
-  'Discovery.SetPage': [SetListedPageRequest, SetListedPageResponse];
-  /** GetPage returns the tags and district under which the caller's page is listed. */
-  'Discovery.GetPage': [GetListedPageRequest, GetListedPageResponse];
-  /**
-   * Report submits the tokens that the caller's phone collected during one six-hour period. It is
-   * idempotent, and the response does not reveal whether any token matched.
-   *
-   * It fails with `too_many_encounter_reports` above `encounter_words` tokens per period, and with
-   * `encounter_report_too_late` once `encounter_report_time` has passed since the period ended.
-   */
-  'Encounters.Report': [ReportMeetingsRequest, ReportMeetingsResponse];
-  /**
-   * List returns a page of the users that the caller has crossed paths with. Both users must still allow
-   * SEE_NEARBY.
-   *
-   * An encounter appears 1 to 6 hours after its period has ended and both phones have reported it, and
-   * expires after `encounter_ttl`. The same two users get at most one encounter per week. Users who meet
-   * on more than 3 days a week get none unless they are friends.
-   */
-  'Encounters.List': [ListEncountersRequest, ListEncountersResponse];
-  /**
-   * Wave records that the caller would like to chat with a user from List. That user finds out only if
-   * they also wave. After a mutual wave, the two can message each other without a message request. Wave is
-   * idempotent, and fails with `encounter_not_found` if the user is not in the caller's list.
-   */
-  'Encounters.Wave': [WaveRequest, WaveResponse];
-  /**
-   * Forget removes one of the caller's encounters from both users' lists. It has no effect if the
-   * encounter does not exist.
-   */
-  'Encounters.Forget': [ForgetEncounterRequest, ForgetEncounterResponse];
-  /** Roster returns the users to encrypt messages for, and the calling device's position in the conversation. */
-  'Encryption.Roster': [RosterRequest, RosterResponse];
-  /**
-   * Ack records that the calling device has stored all messages up to a seq, including its own. Once every
-   * device of every member has stored a message, the server erases its ciphertext. It fails with
-   * `field_invalid` if `seq` is beyond the end of the log, which can happen after a server is restored.
-   */
-  'Encryption.Ack': [AckEncryptedRequest, AckEncryptedResponse];
-  /**
-   * Verify checks that a reported plaintext is what a message contained, and returns its author. It fails
-   * with `commitment_mismatch` otherwise. The server does not store the plaintext.
-   */
-  'Encryption.Verify': [VerifyCommitmentRequest, VerifyCommitmentResponse];
-  /**
-   * List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller
-   * has muted or hidden. New posts do not shift later pages.
-   */
-  'Feed.List': [ListFeedRequest, ListFeedResponse];
-  /**
-   * Begin starts a resumable upload and returns the file's ref. It is equivalent to POST /v1/uploads. Send
-   * the content with PATCH /v1/uploads/<ref>. The file is deleted unless it is completed and used within
-   * `upload_ttl`.
-   *
-   * It fails with `file_too_large` above `max_file_bytes`, with `file_quota_exceeded` above
-   * `file_quota_bytes`, and with `too_many_uploads` above `max_uploads`.
-   */
-  'Files.Begin': [BeginFileRequest, BeginFileResponse];
-  /**
-   * BeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users
-   * can call it and upload the file even while they are suspended.
-   */
-  'Files.BeginAttachment': [BeginAttachmentRequest, BeginAttachmentResponse];
-  /**
-   * List returns a page of the caller's files, newest first, along with the caller's storage usage and
-   * limits.
-   */
-  'Files.List': [ListFilesRequest, ListFilesResponse];
-  /**
-   * Delete deletes one of the caller's files or cancels its upload. Messages that contain the file remain,
-   * but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the
-   * caller's avatar.
-   */
-  'Files.Delete': [DeleteFileRequest, DeleteFileResponse];
-  /**
-   * Link returns a temporary URL that downloads a file without an access token, for use in media players
-   * and browser downloads. The URL expires after an hour, or sooner if the caller's token expires or the
-   * caller loses access to the file. A server key can access only reported files and tribe covers.
-   */
-  'Files.Link': [LinkFileRequest, LinkFileResponse];
-  /**
-   * Shared returns a page of a conversation's messages that have attachments, newest first. It includes
-   * only messages that the caller can read, and omits stickers, link previews and view-once images.
-   */
-  'Files.Shared': [SharedFilesRequest, SharedFilesResponse];
-  /**
-   * Open opens a view-once image, after which the calling device can download it for one minute. Each
-   * recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail
-   * with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`.
-   */
-  'Files.Open': [OpenOnceRequest, OpenOnceResponse];
-  /** Openable reports whether the caller can still open a view-once image, without opening it. */
-  'Files.Openable': [OpenableRequest, OpenableResponse];
-  /**
-   * Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/<id>.
-   * Any signed-in user who knows the ID can then download it from /v1/encrypted-files/<id>.
-   *
-   * It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and
-   * with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's
-   * daily upload budget.
-   */
-  'EncryptedFiles.Begin': [BeginEncryptedFileRequest, BeginEncryptedFileResponse];
-  /** Delete deletes a file or cancels its upload. Deleting a missing file has no effect. */
-  'EncryptedFiles.Delete': [DeleteEncryptedFileRequest, DeleteEncryptedFileResponse];
   /**
    * Create adds a folder after the caller's other folders. It fails with `too_many_folders` beyond
    * `max_folders`.
@@ -1014,58 +449,6 @@ export interface Methods {
   'Folders.Delete': [DeleteFolderRequest, DeleteFolderResponse];
   /** List returns all of the caller's folders in display order. */
   'Folders.List': [ListFoldersRequest, ListFoldersResponse];
-  /**
-   * Rules returns how a user handles friend requests, and any questions that the sender must answer. Any
-   * user may call it, typically before SendRequest.
-   */
-  'Friends.Rules': [FriendRulesRequest, FriendRulesResponse];
-  /**
-   * SetRules sets how the caller handles friend requests. It replaces the previous rule and questions, and
-   * deletes the answers in pending requests. For users under 16, AT_ONCE and ANSWER fail with
-   * `friend_approval_required`.
-   */
-  'Friends.SetRules': [SetFriendRulesRequest, SetFriendRulesResponse];
-  /**
-   * SendRequest sends a friend request to a user. If that user has already sent one to the caller, it
-   * accepts their request instead. It does nothing if the two are friends or the caller's request is still
-   * pending.
-   *
-   * It fails with `friend_requests_disabled` if the user accepts no requests, with
-   * `friend_answers_required` if the number of answers is wrong, and with `too_many_friend_requests` after
-   * `max_friend_requests` in 24 hours.
-   */
-  'Friends.SendRequest': [SendFriendRequest, SendFriendResponse];
-  /**
-   * Accept accepts a friend request sent to the caller. It fails with `request_not_found` if the request
-   * was canceled or has expired, and with `too_many_friends` if the caller has reached `max_friends`.
-   */
-  'Friends.Accept': [AcceptFriendRequest, AcceptFriendResponse];
-  /**
-   * Decline declines a friend request without notifying the sender. New requests from the same sender are
-   * not delivered until the declined one would have expired.
-   */
-  'Friends.Decline': [DeclineFriendRequest, DeclineFriendResponse];
-  /** Withdraw cancels a friend request that the caller sent. It does nothing if there is no such request. */
-  'Friends.Withdraw': [WithdrawFriendRequest, WithdrawFriendResponse];
-  /** Remove ends a friendship for both users. It does nothing if they are not friends. */
-  'Friends.Remove': [RemoveFriendRequest, RemoveFriendResponse];
-  /**
-   * Tag replaces a friend's star and tags. They are visible only to the caller, and are deleted when the
-   * friendship ends. To give a friend a nickname, use Contacts.Save.
-   */
-  'Friends.Tag': [TagFriendRequest, TagFriendResponse];
-  /** List returns a page of the caller's friends. */
-  'Friends.List': [ListFriendsRequest, ListFriendsResponse];
-  /** Requests returns a page of the caller's pending friend requests, both received and sent. */
-  'Friends.Requests': [ListFriendRequestsRequest, ListFriendRequestsResponse];
-  /**
-   * Add makes two users friends without a request. It requires a server key, and ignores the users' friend
-   * rules and request limits. It fails with `too_many_friends` if either has reached `max_friends`, and with
-   * `friendship_not_allowed` if one has blocked the other, or if only one is a minor.
-   */
-  'Friends.Add': [AddFriendRequest, AddFriendResponse];
-  /** Check returns one user's side of a friendship, including what would make Add fail. It requires a server key. */
-  'Friends.Check': [CheckFriendRequest, CheckFriendResponse];
   /**
    * Create creates a group owned by the caller, and optionally invites its first members. Any user can
    * call it.
@@ -1287,135 +670,6 @@ export interface Methods {
    */
   'Groups.AdminLog': [AdminLogRequest, AdminLogResponse];
   /**
-   * Invite returns a single-use code for the caller to give to their guardian. Repeated calls return the
-   * same code unless `renew` is set. The code expires after 3 days, or earlier if the caller blocks a user
-   * or one of their devices is signed out. It fails with `guardian_not_required` if the caller does not
-   * need a guardian.
-   */
-  'Guardians.Invite': [InviteGuardianRequest, InviteGuardianResponse];
-  /**
-   * Show returns the minor who created a code. Any user who has the code may call it. It fails with
-   * `guardian_code_invalid` if the code is unknown, used or expired.
-   */
-  'Guardians.Show': [ShowGuardianCodeRequest, ShowGuardianCodeResponse];
-  /**
-   * Accept makes the caller the guardian of the minor who created the code, replacing any previous
-   * guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a
-   * device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors.
-   */
-  'Guardians.Accept': [AcceptGuardianRequest, AcceptGuardianResponse];
-  /** List returns the caller's guardian and the minors for whom the caller is the guardian. */
-  'Guardians.List': [ListGuardiansRequest, ListGuardiansResponse];
-  /**
-   * Allow replaces the purposes that a minor may consent to, and withdraws the minor's consent to all
-   * others. Only the minor's guardian may call it.
-   */
-  'Guardians.Allow': [AllowWardRequest, AllowWardResponse];
-  /**
-   * Withdraw ends the caller's guardianship of a minor. The minor cannot use the server until they have a
-   * new guardian.
-   */
-  'Guardians.Withdraw': [WithdrawGuardianRequest, WithdrawGuardianResponse];
-  /**
-   * Allow records the caller's consent to send queries to a bot. First warn the user that the bot receives
-   * what they type. A user can allow 100 bots; beyond that, the oldest consent is revoked.
-   */
-  'Inline.Allow': [AllowInlineBotRequest, AllowInlineBotResponse];
-  /** Revoke withdraws the caller's consent for a bot, and deletes the bot's rating. */
-  'Inline.Revoke': [RevokeInlineBotRequest, RevokeInlineBotResponse];
-  /** List returns the bots that the caller has allowed, and the ones to suggest when a message starts with "@". */
-  'Inline.List': [ListInlineBotsRequest, ListInlineBotsResponse];
-  /**
-   * Query sends a query to a bot, and returns its results. The bot learns the caller's name and username and
-   * the type of the chat, but not which chat it is.
-   *
-   * It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10
-   * seconds, or when the caller's next query replaces it.
-   */
-  'Inline.Query': [InlineQueryRequest, InlineQueryResponse];
-  /** Thumbnail returns a result's thumbnail. The server fetches it, so the bot never sees the user's IP address. */
-  'Inline.Thumbnail': [InlineThumbnailRequest, InlineThumbnailResponse];
-  /**
-   * Prepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If
-   * the result has a file, Prepare stores a copy as one of the caller's files.
-   */
-  'Inline.Prepare': [PrepareInlineResultRequest, InlineMessage];
-  /** Status returns the caller's identity and addresses, and whether the tenant offers encryption. */
-  'Keys.Status': [KeyStatusRequest, KeyStatusResponse];
-  /**
-   * SetIdentity stores the caller's cross-signing keys, and emits KeysChanged. If the caller has a different
-   * identity, it fails with `identity_exists` unless `replace` is set.
-   */
-  'Keys.SetIdentity': [SetIdentityRequest, SetIdentityResponse];
-  /**
-   * Publish registers the calling device's address, and adds one-time keys. It replaces any other address
-   * of that device. Call it after every connect, because an address expires after `address_ttl` without a
-   * call. It fails with `identity_changed` if `master_key` is not the caller's current one.
-   */
-  'Keys.Publish': [PublishKeysRequest, PublishKeysResponse];
-  /** Get returns the identities and device keys of up to 100 users. */
-  'Keys.Get': [GetKeysRequest, GetKeysResponse];
-  /**
-   * Claim returns a key for starting an Olm session with each of up to 100 addresses. A one-time key is
-   * never returned twice. If an address has none left, or the caller claims too often, the result is its
-   * fallback key. Addresses without any key are omitted.
-   */
-  'Keys.Claim': [ClaimKeysRequest, ClaimKeysResponse];
-  /**
-   * Send appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept
-   * messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an
-   * envelope twice.
-   */
-  'Mailbox.Send': [SendEnvelopesRequest, SendEnvelopesResponse];
-  /**
-   * Read returns the oldest envelopes in the calling device's mailbox. It fails with `address_not_found`
-   * unless the device has published `address`.
-   */
-  'Mailbox.Read': [ReadMailboxRequest, ReadMailboxResponse];
-  /**
-   * Ack deletes the envelopes up to a number. If it fails, call Read again instead of retrying, because a
-   * server that is restored from a backup reuses numbers.
-   */
-  'Mailbox.Ack': [AckMailboxRequest, AckMailboxResponse];
-  /**
-   * Pass returns a token that lets another user send envelopes to the calling device, regardless of the
-   * caller's privacy rules. Blocks and the rules for minors still apply. Nothing is stored.
-   */
-  'Mailbox.Pass': [MailboxPassRequest, MailboxPassResponse];
-  /**
-   * Start posts a live location message and ends the caller's previous live location in the conversation.
-   * It works in direct conversations and in groups of up to 200 members. The caller must be allowed to
-   * send messages.
-   *
-   * It fails with `live_location_consent_required` until the caller consents to the purpose
-   * "live_location" (Consents.Give). A user can share in 10 conversations at once
-   * (`too_many_live_locations`), and a conversation can have 20 live locations
-   * (`too_many_live_locations_in_chat`).
-   */
-  'Live.Start': [StartLiveRequest, StartLiveResponse];
-  /**
-   * Move updates the caller's position and sends LiveMoved. Call it every 10 seconds if the user has moved
-   * at least 10 meters, and every 60 seconds otherwise. A call within 5 seconds of the previous one
-   * succeeds but has no effect.
-   *
-   * Only the device that called Start may call it (`location_on_other_device`). Stop sending updates when
-   * it fails with `live_location_ended`.
-   */
-  'Live.Move': [MoveLiveRequest, MoveLiveResponse];
-  /**
-   * Stop ends the caller's live location. Any of the caller's devices may call it, and it succeeds even if
-   * sharing has already ended.
-   */
-  'Live.Stop': [StopLiveRequest, StopLiveResponse];
-  /**
-   * List returns a conversation's active live locations. The caller must be a member. Treat any live
-   * location that is not listed as ended. Signals can be lost, so call List after every reconnect, and
-   * once a minute while a live location is on screen.
-   */
-  'Live.List': [ListLiveRequest, ListLiveResponse];
-  /** Own lists the conversations in which the caller is sharing a live location. */
-  'Live.Own': [OwnLiveRequest, OwnLiveResponse];
-  /**
    * SetDiscreet turns the caller's discreet mode on or off in a conversation. A discreet member neither
    * sends nor sees read receipts and typing indicators there, regardless of Receipts.SetSharing. Any
    * member can call it, and other members are not notified.
@@ -1430,374 +684,6 @@ export interface Methods {
    * The caller's setting does not affect a peer who has not replied yet or had already blocked the caller.
    */
   'Modes.SetProtected': [SetProtectedRequest, SetProtectedResponse];
-  /**
-   * Set replaces the caller's tags. Unless the list is empty, the caller must be an adult who has
-   * consented to the purpose "interests" (`interests_consent_required`). To limit guessing, a user can add
-   * only `interests_per_day` tags per day (`interests_daily_limit`).
-   */
-  'Interests.Set': [SetInterestsRequest, SetInterestsResponse];
-  /**
-   * Pause turns interest matching off or back on. While it is paused, the caller's tags are kept but not
-   * used, and the caller's Nearby.Find results are sorted by distance.
-   */
-  'Interests.Pause': [PauseInterestsRequest, PauseInterestsResponse];
-  /** Get returns the caller's tags and whether matching is paused. */
-  'Interests.Get': [GetInterestsRequest, GetInterestsResponse];
-  /**
-   * Show makes the caller visible to nearby users, immediately and for a limited time. Call it only at the
-   * user's request; calling it automatically on entering a cell would reveal when the user crossed the
-   * border.
-   *
-   * The caller must be an adult (`nearby_adults_only`) who has consented to the purpose "nearby"
-   * (`nearby_consent_required`). Calls that set a cell are limited by `nearby_shows_per_day`
-   * (`nearby_daily_limit`).
-   */
-  'Nearby.Show': [ShowNearbyRequest, ShowNearbyResponse];
-  /**
-   * Move reports that the caller is in a new cell. Other users see the change at the caller's next
-   * scheduled update, which runs every 15 minutes for the smallest areas and up to every 2 hours for
-   * districts.
-   *
-   * Only the device that called Show may call it (`location_on_other_device`). It fails with
-   * `nearby_sharing_ended` if the caller is not visible.
-   */
-  'Nearby.Move': [MoveNearbyRequest, MoveNearbyResponse];
-  /**
-   * Hide immediately removes the caller from all nearby results. It has no effect if the caller is already
-   * hidden.
-   */
-  'Nearby.Hide': [HideNearbyRequest, HideNearbyResponse];
-  /** State reports whether the caller is visible to nearby users, and in which area. */
-  'Nearby.State': [NearbyStateRequest, NearbyStateResponse];
-  /**
-   * Find returns a page of the visible users around the caller's area. The caller must also be visible
-   * (`nearby_visibility_required`), and both users must allow SEE_NEARBY. Results are capped at
-   * `nearby_people`, so in a crowded area one user may see another without being seen. The caller's stored
-   * filters apply after this cap (see SetFilters).
-   */
-  'Nearby.Find': [FindNearbyRequest, FindNearbyResponse];
-  /**
-   * Recheck reports which users on a page of Find are no longer listed, for example because they have
-   * hidden. Call it every few seconds while the list is on screen; it runs no search and uses no daily quota.
-   * It fails with `nearby_list_expired` after the caller's area or duration changes.
-   */
-  'Nearby.Recheck': [RecheckNearbyRequest, RecheckNearbyResponse];
-  /**
-   * SetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who
-   * can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn.
-   */
-  'Nearby.SetFilters': [SetNearbyFiltersRequest, SetNearbyFiltersResponse];
-  /** GetFilters returns the caller's filters. */
-  'Nearby.GetFilters': [GetNearbyFiltersRequest, GetNearbyFiltersResponse];
-  /** Open returns the ID of the caller's page, creating the page if necessary. */
-  'Pages.Open': [OpenPageRequest, OpenPageResponse];
-  /** Get reports whether the caller follows a user or has requested to. */
-  'Pages.Get': [GetPageRequest, GetPageResponse];
-  /**
-   * Follow makes the caller a follower of a user, or sends a follow request if the user's privacy settings
-   * require approval. A removed follower always needs approval. It does nothing if the caller already
-   * follows the user.
-   *
-   * Requests count toward `max_requests_per_day` (`daily_follow_request_limit_reached`). It fails with
-   * `cannot_follow_blocked_user` if the caller has blocked the user.
-   */
-  'Pages.Follow': [FollowRequest, FollowResponse];
-  /** Unfollow stops following a user, or cancels the caller's follow request. It is idempotent. */
-  'Pages.Unfollow': [UnfollowRequest, UnfollowResponse];
-  /** Requests lists the pending requests to follow the caller. */
-  'Pages.Requests': [ListFollowRequestsRequest, ListFollowRequestsResponse];
-  /**
-   * Accept approves a request to follow the caller. It fails with `request_not_found` if the request is no
-   * longer pending.
-   */
-  'Pages.Accept': [AcceptFollowerRequest, AcceptFollowerResponse];
-  /**
-   * Decline declines a request to follow the caller, without notifying the sender. Later requests from
-   * that user are silently dropped.
-   */
-  'Pages.Decline': [DeclineFollowerRequest, DeclineFollowerResponse];
-  /** Remove removes one of the caller's followers. The page disappears from that user's chat list. */
-  'Pages.Remove': [RemoveFollowerRequest, RemoveFollowerResponse];
-  /**
-   * Followers lists a user's followers. It fails with `follows_hidden` unless the user's SEE_FOLLOWS
-   * privacy setting allows the caller. In another user's list, followers who hide their own follows are
-   * omitted, so a page of results can be short or empty.
-   */
-  'Pages.Followers': [ListFollowersRequest, ListFollowersResponse];
-  /** Followed lists the users that a user follows. The privacy rules of Followers apply. */
-  'Pages.Followed': [ListFollowedRequest, ListFollowedResponse];
-  /** Form returns an invoice with its payment provider and the caller's saved details. */
-  'Payments.Form': [PaymentFormRequest, PaymentFormResponse];
-  /**
-   * Begin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the
-   * invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the
-   * address to the bot, which has 10 seconds to offer shipping options.
-   */
-  'Payments.Begin': [BeginPaymentRequest, BeginPaymentResponse];
-  /**
-   * Checkout returns the provider's page for an order that is READY. The page is valid for 30 minutes, and
-   * a retry returns the same page.
-   */
-  'Payments.Checkout': [PaymentCheckoutRequest, PaymentCheckoutResponse];
-  /** GetOrder returns one of the caller's orders. An order is deleted 24 hours after it ends. */
-  'Payments.GetOrder': [GetPaymentOrderRequest, GetPaymentOrderResponse];
-  /** Saved returns the caller's saved details, and the providers that may store their cards. */
-  'Payments.Saved': [SavedPaymentDataRequest, SavedPaymentDataResponse];
-  /**
-   * Forget deletes the caller's saved details, cancels their unpaid orders, and asks each provider to delete
-   * their cards. Saved shows the progress.
-   */
-  'Payments.Forget': [ForgetPaymentDataRequest, ForgetPaymentDataResponse];
-  /** SetProvider connects the caller's bot to a Stripe account. An empty key disconnects it. */
-  'Payments.SetProvider': [SetPaymentProviderRequest, PaymentProviderInfo];
-  /** GetProvider returns the payment settings of the caller's bot, without its secrets. */
-  'Payments.GetProvider': [GetPaymentProviderRequest, PaymentProviderInfo];
-  /**
-   * Pin pins a message and emits Pinned. The caller needs the PIN right, which both users of a direct
-   * conversation have. Pinning a message again has no effect. It fails with `too_many_pins` beyond
-   * `max_pins`.
-   */
-  'Pins.Pin': [PinRequest, PinResponse];
-  /** Unpin unpins one message or all messages, and emits Unpinned. The caller needs the PIN right. */
-  'Pins.Unpin': [UnpinRequest, UnpinResponse];
-  /**
-   * List returns the pinned messages that the caller can see, newest message first. Current and former
-   * members can call it.
-   */
-  'Pins.List': [ListPinsRequest, ListPinsResponse];
-  /**
-   * Put adds a group or channel to the map, or moves it. The caller must be an admin. Anyone must be able
-   * to join the conversation (`place_not_open`), and a group must have `history_hidden` set
-   * (`place_history_visible`). The place counts toward the caller's `places_per_person` limit
-   * (`too_many_places`), but other users cannot see who added it.
-   *
-   * The place is removed if any of these conditions stops holding, if the caller loses access to the map,
-   * or if the conversation is dissolved. It is never restored automatically. Clients should show members
-   * that their group is on the map.
-   */
-  'Places.Put': [PutPlaceRequest, PutPlaceResponse];
-  /**
-   * Remove takes a conversation off the map. Any admin may call it. It has no effect if the conversation
-   * is not on the map.
-   */
-  'Places.Remove': [RemovePlaceRequest, RemovePlaceResponse];
-  /** Get returns a conversation's location. It is available to members and to any user who can use the map. */
-  'Places.Get': [GetPlaceRequest, GetPlaceResponse];
-  /**
-   * Around returns a page of the places in a district. The caller must be an adult (`places_adults_only`),
-   * but does not need to be visible in Nearby. To find the closest places without revealing an exact
-   * position, query the user's district and its neighbors, then sort by distance on the device.
-   */
-  'Places.Around': [AroundPlacesRequest, AroundPlacesResponse];
-  /**
-   * Own lists the conversations that the caller has put on the map. It fails with `places_disabled` or
-   * `places_adults_only` if the caller cannot use the map.
-   */
-  'Places.Own': [OwnPlacesRequest, OwnPlacesResponse];
-  /** List returns the posts in a tribe or on a page that the caller can read, newest first. */
-  'Posts.List': [ListPostsRequest, ListPostsResponse];
-  /**
-   * OfPerson lists the posts on a user's page. It works like List, but takes a user ID instead of the
-   * page's ID.
-   */
-  'Posts.OfPerson': [PostsOfPersonRequest, ListPostsResponse];
-  /**
-   * Get returns a post. It fails with `post_not_found` if the post does not exist or the caller cannot
-   * read it.
-   */
-  'Posts.Get': [GetPostRequest, GetPostResponse];
-  /**
-   * Audience returns the audiences that the caller can choose for a new post, and the size of each.
-   * Clients should show this before the user publishes.
-   */
-  'Posts.Audience': [PostAudienceRequest, PostAudienceResponse];
-  /**
-   * Change updates a post's audience, or turns its comments on or off. Only the author can change the
-   * audience, which cannot be widened once the post has comments. The author and moderators can turn
-   * comments off. If a moderator did so, only a moderator can turn them back on.
-   */
-  'Posts.Change': [ChangePostRequest, ChangePostResponse];
-  /**
-   * View records that the caller has seen up to 20 posts. Each user, member or not, is counted once per
-   * post.
-   *
-   * Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is
-   * counted if the caller has turned off read receipts, globally or for this conversation, or has blocked
-   * the user who added them.
-   */
-  'Posts.View': [ViewPostsRequest, ViewPostsResponse];
-  /**
-   * SetStatus sets the status text that is shown with the caller's presence, and sends StatusChanged to
-   * the caller's devices. It fails with `status_too_long` beyond `max_status_chars`.
-   */
-  'Presence.SetStatus': [SetStatusRequest, SetStatusResponse];
-  /**
-   * Fetch returns the title, description and image of a web page. The image is stored as one of the
-   * caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each
-   * limited to 5 seconds, 2 MiB and 3 redirects.
-   *
-   * It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with
-   * `too_many_link_previews` beyond 30 calls per minute, or 3 at once.
-   */
-  'Previews.Fetch': [FetchPreviewRequest, FetchPreviewResponse];
-  /**
-   * Set adds or removes the preview of one of the caller's text messages. It emits MessageEdited, but
-   * does not change `edited_at`. Use it when a message is sent before Fetch returns.
-   *
-   * A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a
-   * minute after the message was sent or edited.
-   */
-  'Previews.Set': [SetPreviewRequest, SetPreviewResponse];
-  /** Settings reports whether the server fetches previews for the caller. */
-  'Previews.Settings': [PreviewSettingsRequest, PreviewSettingsResponse];
-  /**
-   * SetEnabled turns Fetch on or off for all of the caller's devices. The caller still sees the previews
-   * that other users send.
-   */
-  'Previews.SetEnabled': [SetPreviewsEnabledRequest, SetPreviewsEnabledResponse];
-  /** Get returns the caller's privacy setting for every action. */
-  'Privacy.Get': [GetPrivacyRequest, GetPrivacyResponse];
-  /**
-   * Set sets the audience for an action, and keeps its exceptions. For users under 16, an audience wider
-   * than CONTACTS fails with `audience_restricted_for_minors`.
-   */
-  'Privacy.Set': [SetPrivacyRequest, SetPrivacyResponse];
-  /**
-   * SetException allows or denies an action for specific users regardless of its audience, or removes such
-   * exceptions. One call atomically changes up to `max_privacy_changes` users. It fails with
-   * `too_many_privacy_exceptions` if the action would exceed `max_privacy_exceptions`.
-   */
-  'Privacy.SetException': [SetPrivacyExceptionRequest, SetPrivacyExceptionResponse];
-  /** Exceptions returns a page of the caller's exceptions for an action. */
-  'Privacy.Exceptions': [PrivacyExceptionsRequest, PrivacyExceptionsResponse];
-  /**
-   * Explain returns which actions the caller's settings allow for a user or audience, and the rule behind
-   * each decision.
-   */
-  'Privacy.Explain': [ExplainPrivacyRequest, ExplainPrivacyResponse];
-  /**
-   * Block blocks a user without notifying them, and ends any friendship with them. Existing messages stay
-   * readable for both users, but if the blocked user edits a message, its content is hidden from the
-   * caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached
-   * `max_blocked`.
-   */
-  'Privacy.Block': [BlockRequest, BlockResponse];
-  /**
-   * Unblock unblocks a user. It is idempotent, and fails with `too_many_unblocks` after `max_blocked`
-   * unblocks in a day.
-   */
-  'Privacy.Unblock': [UnblockRequest, UnblockResponse];
-  /** Blocked returns a page of the users that the caller has blocked. */
-  'Privacy.Blocked': [ListBlockedRequest, ListBlockedResponse];
-  /**
-   * Change updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a
-   * first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
-   */
-  'Profiles.Change': [ChangeProfileRequest, ChangeProfileResponse];
-  /**
-   * ClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive.
-   * Unless `relaxed_usernames` is set, they have 5 to 32 letters, digits and underscores, and start with a
-   * letter. It fails with `username_taken` if another user or a public chat has the username.
-   */
-  'Profiles.ClaimName': [ClaimNameRequest, ClaimNameResponse];
-  /**
-   * DropName removes the caller's username. The username stays reserved for the caller for 30 minutes,
-   * after which anyone can claim it.
-   */
-  'Profiles.DropName': [DropNameRequest, DropNameResponse];
-  /**
-   * Find returns the ID of the user or public chat with a username. Any user may call it. It fails with
-   * `username_not_found` if the username is unused, or if it belongs to a minor and the caller is an adult
-   * stranger.
-   */
-  'Profiles.Find': [FindNameRequest, FindNameResponse];
-  /**
-   * Get returns the supported push providers, the caller's notification settings, and whether the calling
-   * device is registered.
-   */
-  'Push.Get': [GetPushRequest, GetPushResponse];
-  /**
-   * Register stores a push token for the calling device, replacing any previous token. It fails with
-   * `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if
-   * the provider is not configured.
-   *
-   * The token is deleted when:
-   * - the device signs in again, is signed out or is forgotten
-   * - another device or account registers the same token
-   * - the user withdraws consent
-   * - the provider reports that the token is invalid
-   * - it has not been registered again within `push_token_ttl` (270 days by default)
-   */
-  'Push.Register': [RegisterPushRequest, RegisterPushResponse];
-  /** Unregister deletes the calling device's push token, if it has one. */
-  'Push.Unregister': [UnregisterPushRequest, UnregisterPushResponse];
-  /**
-   * SetSettings replaces the caller's notification settings, which apply to all of the caller's devices.
-   * To mute a single conversation, use Dialogs.SetMuted.
-   */
-  'Push.SetSettings': [SetPushSettingsRequest, SetPushSettingsResponse];
-  /**
-   * SetForeground reports whether the app is in the foreground on this device. Call it whenever the app is
-   * shown or hidden, and every 45 seconds while it is shown, even on a device without a push token.
-   *
-   * After `foreground: true`, notifications for all of the user's devices are held for up to a minute. The
-   * next call discards them, since the user was active. If there is no further call, or the user goes
-   * offline, they are delivered.
-   *
-   * Each call also retracts notifications for messages that the user has read from the user's other
-   * devices. Browsers are excluded, because they penalize pushes that display nothing. The app must clear
-   * notifications on the calling device itself.
-   */
-  'Push.SetForeground': [SetForegroundRequest, SetForegroundResponse];
-  /**
-   * SetNotifyAll sets whether the caller is notified of every message in a large conversation. By default,
-   * large conversations push only mentions. The caller must be a member.
-   */
-  'Push.SetNotifyAll': [SetNotifyAllRequest, SetNotifyAllResponse];
-  /** GetNotifyAll returns the caller's SetNotifyAll setting for a conversation. */
-  'Push.GetNotifyAll': [GetNotifyAllRequest, GetNotifyAllResponse];
-  /**
-   * React replaces the caller's reactions to a message. It emits Reacted, except in a tribe. The caller
-   * needs the REACT right, but any member can remove all of their reactions. Tribe posts and comments
-   * accept only a like (❤️).
-   *
-   * It fails with `too_many_reactions` beyond `max_reactions_by_user`, and with
-   * `too_many_distinct_reactions` beyond `max_reactions_by_message`.
-   */
-  'Reactions.React': [ReactRequest, ReactResponse];
-  /**
-   * List returns the reaction counts and the caller's own reactions for up to `history_page` messages.
-   * Current and former members can call it.
-   */
-  'Reactions.List': [ListReactionsRequest, ListReactionsResponse];
-  /**
-   * Actors returns a page of the users who reacted to a message. In a channel, only admins can call it
-   * (`subscribers_hidden`), and in a tribe, only the post's author (`post_reactors_hidden`). It is not
-   * available for comments (`comment_reactors_hidden`).
-   */
-  'Reactions.Actors': [ReactionActorsRequest, ReactionActorsResponse];
-  /**
-   * Set creates or reschedules a reminder for a message that the caller can read. When it is due, the
-   * caller's devices receive one ReminderDue event and a push notification. It fails with
-   * `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be
-   * deleted first.
-   */
-  'Reminders.Set': [SetReminderRequest, SetReminderResponse];
-  /**
-   * Cancel deletes one of the caller's reminders, whether pending or due. It succeeds even if the reminder
-   * does not exist.
-   */
-  'Reminders.Cancel': [CancelReminderRequest, CancelReminderResponse];
-  /** List returns all of the caller's reminders, earliest first. Due reminders are kept for `reminder_ttl`. */
-  'Reminders.List': [ListRemindersRequest, ListRemindersResponse];
-  /**
-   * Send reports a message, post, comment, album item, conversation or user that the caller can see, and copies
-   * it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not
-   * told who sent the report.
-   *
-   * A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`).
-   */
-  'Reports.Send': [SendReportRequest, SendReportResponse];
   /** Create creates a room owned by the caller. Any user may call it. */
   'Rooms.Create': [CreateRoomRequest, CreateRoomResponse];
   /**
@@ -1862,68 +748,511 @@ export interface Methods {
    */
   'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
   /**
-   * List returns the caller's sanctions: active ones first, then newest first. It never identifies a
-   * reporter or a reviewer.
-   */
-  'Sanctions.List': [ListSanctionsRequest, ListSanctionsResponse];
-  /**
-   * Appeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the
-   * sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision.
-   */
-  'Sanctions.Appeal': [AppealSanctionRequest, AppealSanctionResponse];
-  /**
-   * History lists the sanctions of the user that a case is about. The case must be in the moderation queue,
-   * and the caller must have claimed it.
-   */
-  'Sanctions.History': [SanctionHistoryRequest, ListSanctionsResponse];
-  /** Lift undoes one of the sanctions that History returns, without an appeal. The case can be closed. */
-  'Sanctions.Lift': [LiftSanctionRequest, LiftSanctionResponse];
-  /**
    * Open returns the caller's saved messages chat. The first call creates it and adds it to the chat list.
    * Use Messages.Send to write a note, and Messages.Forward to save a message. `edit_window` does not apply
    * to notes.
    */
   'SavedMessages.Open': [OpenSavedMessagesRequest, OpenSavedMessagesResponse];
+  /** Create publishes an empty album. It requires the SEND and ADD_TO_ALBUMS rights. */
+  'Albums.Create': [CreateAlbumRequest, CreateAlbumResponse];
   /**
-   * Messages searches the messages, posts and comments in all of the caller's chats, newest first.
-   * Matching comments are listed directly before their post. It fails with `search_query_required` if the
-   * filter has no words, author or kind.
+   * Change updates an album's title, cover or sharing setting. Only the album's creator can call it; other
+   * users get `not_album_creator`.
+   */
+  'Albums.Change': [ChangeAlbumRequest, ChangeAlbumResponse];
+  /** List returns the albums in a tribe or on a page that the caller can read, newest first. */
+  'Albums.List': [ListAlbumsRequest, ListAlbumsResponse];
+  /**
+   * Get returns an album. It fails with `album_not_found` if the album does not exist or the caller cannot
+   * read it.
+   */
+  'Albums.Get': [GetAlbumRequest, GetAlbumResponse];
+  /** Items returns the album items that are visible to the caller, oldest first. */
+  'Albums.Items': [AlbumItemsRequest, AlbumItemsResponse];
+  /**
+   * Add adds images and videos that the caller has uploaded to an album. It requires the ADD_TO_ALBUMS
+   * right, and the album must be shared or created by the caller. Once an album contains items from other
+   * users, its audience cannot be widened.
    *
-   * Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each
-   * tribe or page are searched. Use Within to search the rest.
+   * An album holds up to 500 items (`album_full`), and each user other than its creator can add up to 100.
+   * A file cannot be added again if another user removed it, or if it was removed after a removal request
+   * (`album_file_banned`).
    */
-  'Search.Messages': [SearchMessagesRequest, SearchMessagesResponse];
+  'Albums.Add': [AddToAlbumRequest, AddToAlbumResponse];
+  /** Caption sets or clears an item's caption. Only the item's uploader can call it. */
+  'Albums.Caption': [CaptionAlbumItemRequest, CaptionAlbumItemResponse];
   /**
-   * Within searches a single conversation that the caller can read. For a tribe or page, it covers both
-   * posts and comments. Results are ordered as in Messages.
+   * Remove deletes an item from an album. The album's creator and moderators can remove any item.
+   * Uploaders can remove their own items, even after leaving.
    */
-  'Search.Within': [SearchWithinRequest, SearchMessagesResponse];
+  'Albums.Remove': [RemoveAlbumItemRequest, RemoveAlbumItemResponse];
   /**
-   * Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any
-   * other user is found only by exact username, or with MemberDirectory.Search.
+   * Set adds a post to the caller's favorites, moves it to another folder, or removes it. It fails with
+   * `too_many_favorites` if the caller already has 500.
    */
-  'Search.Names': [SearchNamesRequest, SearchNamesResponse];
+  'Favourites.Set': [SetFavouriteRequest, SetFavouriteResponse];
+  /** List returns all of the caller's favorites, newest first. */
+  'Favourites.List': [ListFavouritesRequest, ListFavouritesResponse];
   /**
-   * Members searches the members of a group, channel or tribe by name. It finds only members whom
-   * Groups.Members lists for the caller.
+   * Record adds a post or tribe to the caller's history, unless the history is paused. The 300 most recent
+   * entries are kept, and each expires after `browsing_ttl`.
    */
-  'Search.Members': [SearchMembersRequest, SearchMembersResponse];
+  'Browsing.Record': [RecordBrowsingRequest, RecordBrowsingResponse];
+  /** List returns the caller's entire history, most recently viewed first. */
+  'Browsing.List': [ListBrowsedRequest, ListBrowsedResponse];
+  /** Pause pauses or resumes the caller's history. Existing entries are kept. */
+  'Browsing.Pause': [PauseBrowsingRequest, PauseBrowsingResponse];
+  /** Delete removes one entry from the caller's history, or clears the history. */
+  'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
   /**
-   * Frequent returns the users and groups that the caller messages most. Recent messages count more: a
-   * message's weight decays to about a third in 4 weeks. The list is computed on each call and never
-   * stored.
+   * Open returns the ID of a post's thread, creating the thread if necessary. It is idempotent. It fails
+   * with `post_not_found` if the caller cannot read the post.
    */
-  'Search.Frequent': [FrequentRequest, FrequentResponse];
+  'Comments.Open': [OpenThreadRequest, OpenThreadResponse];
   /**
-   * SetFrequent turns the caller's lists of frequent chats and inline bots on or off. After they are turned
-   * back on, only new messages count.
+   * List returns a page of a post's top-level comments, or of the replies to one comment. It fails with
+   * `post_not_found` if the caller cannot read the post.
    */
-  'Search.SetFrequent': [SetFrequentRequest, SetFrequentResponse];
+  'Comments.List': [ListCommentsRequest, ListCommentsResponse];
+  /** List returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`. */
+  'Notices.List': [ActivityRequest, ActivityResponse];
+  /** MarkSeen marks the caller's notices as read. */
+  'Notices.MarkSeen': [MarkActivitySeenRequest, MarkActivitySeenResponse];
   /**
-   * ForgetFrequent removes a chat from the caller's list of frequent chats. The chat can reappear if the
-   * caller sends new messages to it.
+   * ListPeople returns the caller's notices about friends, followers and contacts, newest first. The server
+   * keeps up to 20 of each kind, each for `activity_ttl`.
+   *
+   * To limit spam, a user receives about 20 notices of one kind per day at most, and one of each kind per
+   * week about the same person. Use Friends.Requests and the Pages service for the complete lists.
    */
-  'Search.ForgetFrequent': [ForgetFrequentRequest, ForgetFrequentResponse];
+  'Notices.ListPeople': [ListPersonNoticesRequest, ListPersonNoticesResponse];
+  /** MarkPeopleSeen marks the notices that ListPeople returns as read. */
+  'Notices.MarkPeopleSeen': [MarkPersonNoticesSeenRequest, MarkPersonNoticesSeenResponse];
+  /**
+   * Create publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights.
+   * Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups
+   * are canceled.
+   */
+  'Meetups.Create': [CreateMeetupRequest, CreateMeetupResponse];
+  /**
+   * Get returns one date of a meetup. It fails with `post_not_found` if the meetup does not exist or the
+   * caller cannot read it.
+   */
+  'Meetups.Get': [GetMeetupRequest, GetMeetupResponse];
+  /** List returns a tribe's upcoming and ongoing meetup dates that the caller can read, earliest first. */
+  'Meetups.List': [ListMeetupsRequest, ListMeetupsResponse];
+  /**
+   * Mine returns the caller's next 50 meetup dates across all their tribes. It includes dates that they
+   * organize, and dates for which their RSVP is GOING, MAYBE or WAITING.
+   */
+  'Meetups.Mine': [MyMeetupsRequest, MyMeetupsResponse];
+  /**
+   * Change updates a meetup's details for all its dates. Only the organizer can call it. New seats are
+   * assigned to the waitlist, and `seats` cannot be less than the number already taken. Attendees are
+   * notified if the area or address changes.
+   */
+  'Meetups.Change': [ChangeMeetupRequest, ChangeMeetupResponse];
+  /**
+   * Move reschedules one date of a meetup and notifies its attendees. Only the organizer can call it. The
+   * date must stay between the previous and next dates. RSVPs are kept.
+   */
+  'Meetups.Move': [MoveMeetupRequest, MoveMeetupResponse];
+  /**
+   * Cancel permanently cancels one date or all remaining dates of a meetup, and notifies the attendees.
+   * Only the organizer and moderators can call it.
+   */
+  'Meetups.Cancel': [CancelMeetupRequest, CancelMeetupResponse];
+  /**
+   * Answer sets or withdraws the caller's RSVP for a date. The caller must be a member of the tribe.
+   *
+   * GOING reserves seats for the caller and their guests, or adds them to the waitlist. The waitlist is
+   * strictly first come, first served: if the first user needs three seats and only two are free, those
+   * two stay empty. Adding guests to an existing reservation fails, and leaves it unchanged, if there are
+   * too few seats or the waitlist is not empty.
+   *
+   * An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the
+   * post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone
+   * they know.
+   */
+  'Meetups.Answer': [AnswerMeetupRequest, AnswerMeetupResponse];
+  /**
+   * Attendees lists the users with a given RSVP state, in the order in which they responded. The organizer
+   * sees everyone. Other members can list only GOING and MAYBE, and do not see `unlisted` users, users who
+   * hide their profile from them, or minors who do not know them.
+   */
+  'Meetups.Attendees': [MeetupAttendeesRequest, MeetupAttendeesResponse];
+  /**
+   * RemoveAttendee removes a user from a date's attendees or waitlist. Only the organizer can call it. The
+   * user cannot RSVP to that date again until the organizer calls it with `undo`.
+   */
+  'Meetups.RemoveAttendee': [RemoveAttendeeRequest, RemoveAttendeeResponse];
+  /**
+   * CheckIn marks an attendee who has a seat as arrived. Only the organizer can call it, from 12 hours
+   * before the date starts until it ends.
+   */
+  'Meetups.CheckIn': [CheckInRequest, CheckInResponse];
+  /**
+   * Download returns a meetup's dates as an iCalendar file (RFC 5545). The file is a snapshot; use
+   * Calendars for a feed that stays up to date.
+   */
+  'Meetups.Download': [DownloadMeetupRequest, DownloadMeetupResponse];
+  /**
+   * Open creates a calendar feed. Call List to get its URL. If the feed already exists, it gets a
+   * new URL and the old one stops working.
+   */
+  'Calendars.Open': [OpenCalendarRequest, OpenCalendarResponse];
+  /** List returns the caller's calendar feeds. */
+  'Calendars.List': [ListCalendarsRequest, ListCalendarsResponse];
+  /** Close deletes one of the caller's calendar feeds, so that its URL stops working. */
+  'Calendars.Close': [CloseCalendarRequest, CloseCalendarResponse];
+  /**
+   * Find returns the items that match all filters in the request, roughly ordered from most to fewest
+   * members. A search for the kind MEETUP is ordered by date instead. A request without filters returns
+   * everything except pages.
+   *
+   * Minors can search only for tribes, groups and channels, and cannot filter by district
+   * (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off.
+   */
+  'Discovery.Find': [DiscoverRequest, DiscoverResponse];
+  /**
+   * Recommend suggests tribes that the caller has not joined, along with public posts and meetups, and
+   * gives a reason for each. The caller must be an adult who has consented to the purpose
+   * "recommendations". Suggestions are based on the caller's interests and on the tags and areas of the
+   * caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of
+   * the tribes in the caller's browsing history (Browsing.List).
+   */
+  'Discovery.Recommend': [RecommendRequest, RecommendResponse];
+  /**
+   * Dismiss stops an item from being recommended to the caller again. Dismissing a tribe also dismisses
+   * its posts and meetups. The 500 most recent dismissals are kept until the caller withdraws consent.
+   */
+  'Discovery.Dismiss': [DismissRecommendedRequest, DismissRecommendedResponse];
+  /**
+   * SetPage sets the tags and district under which the caller's page is listed. It requires consent to the
+   * purpose "listed_page". Withdrawing that consent deletes both values.
+   */
+  'Discovery.SetPage': [SetListedPageRequest, SetListedPageResponse];
+  /** GetPage returns the tags and district under which the caller's page is listed. */
+  'Discovery.GetPage': [GetListedPageRequest, GetListedPageResponse];
+  /**
+   * List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller
+   * has muted or hidden. New posts do not shift later pages.
+   */
+  'Feed.List': [ListFeedRequest, ListFeedResponse];
+  /** Open returns the ID of the caller's page, creating the page if necessary. */
+  'Pages.Open': [OpenPageRequest, OpenPageResponse];
+  /** Get reports whether the caller follows a user or has requested to. */
+  'Pages.Get': [GetPageRequest, GetPageResponse];
+  /**
+   * Follow makes the caller a follower of a user, or sends a follow request if the user's privacy settings
+   * require approval. A removed follower always needs approval. It does nothing if the caller already
+   * follows the user.
+   *
+   * Requests count toward `max_requests_per_day` (`daily_follow_request_limit_reached`). It fails with
+   * `cannot_follow_blocked_user` if the caller has blocked the user.
+   */
+  'Pages.Follow': [FollowRequest, FollowResponse];
+  /** Unfollow stops following a user, or cancels the caller's follow request. It is idempotent. */
+  'Pages.Unfollow': [UnfollowRequest, UnfollowResponse];
+  /** Requests lists the pending requests to follow the caller. */
+  'Pages.Requests': [ListFollowRequestsRequest, ListFollowRequestsResponse];
+  /**
+   * Accept approves a request to follow the caller. It fails with `request_not_found` if the request is no
+   * longer pending.
+   */
+  'Pages.Accept': [AcceptFollowerRequest, AcceptFollowerResponse];
+  /**
+   * Decline declines a request to follow the caller, without notifying the sender. Later requests from
+   * that user are silently dropped.
+   */
+  'Pages.Decline': [DeclineFollowerRequest, DeclineFollowerResponse];
+  /** Remove removes one of the caller's followers. The page disappears from that user's chat list. */
+  'Pages.Remove': [RemoveFollowerRequest, RemoveFollowerResponse];
+  /**
+   * Followers lists a user's followers. It fails with `follows_hidden` unless the user's SEE_FOLLOWS
+   * privacy setting allows the caller. In another user's list, followers who hide their own follows are
+   * omitted, so a page of results can be short or empty.
+   */
+  'Pages.Followers': [ListFollowersRequest, ListFollowersResponse];
+  /** Followed lists the users that a user follows. The privacy rules of Followers apply. */
+  'Pages.Followed': [ListFollowedRequest, ListFollowedResponse];
+  /** List returns the posts in a tribe or on a page that the caller can read, newest first. */
+  'Posts.List': [ListPostsRequest, ListPostsResponse];
+  /**
+   * OfPerson lists the posts on a user's page. It works like List, but takes a user ID instead of the
+   * page's ID.
+   */
+  'Posts.OfPerson': [PostsOfPersonRequest, ListPostsResponse];
+  /**
+   * Get returns a post. It fails with `post_not_found` if the post does not exist or the caller cannot
+   * read it.
+   */
+  'Posts.Get': [GetPostRequest, GetPostResponse];
+  /**
+   * Audience returns the audiences that the caller can choose for a new post, and the size of each.
+   * Clients should show this before the user publishes.
+   */
+  'Posts.Audience': [PostAudienceRequest, PostAudienceResponse];
+  /**
+   * Change updates a post's audience, or turns its comments on or off. Only the author can change the
+   * audience, which cannot be widened once the post has comments. The author and moderators can turn
+   * comments off. If a moderator did so, only a moderator can turn them back on.
+   */
+  'Posts.Change': [ChangePostRequest, ChangePostResponse];
+  /**
+   * View records that the caller has seen up to 20 posts. Each user, member or not, is counted once per
+   * post.
+   *
+   * Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is
+   * counted if the caller has turned off read receipts, globally or for this conversation, or has blocked
+   * the user who added them.
+   */
+  'Posts.View': [ViewPostsRequest, ViewPostsResponse];
+  /**
+   * Create creates a tribe owned by the caller, with one custom role named "Moderator". A user can own up
+   * to `max_tribes_owned` tribes (`too_many_owned_tribes`).
+   *
+   * The name of a listed or public tribe must not look like that of another listed or public tribe
+   * (`tribe_name_taken`). Minors can create only hidden tribes without a home area
+   * (`tribe_setting_adults_only`).
+   */
+  'Tribes.Create': [CreateTribeRequest, CreateTribeResponse];
+  /**
+   * Get returns a tribe's profile and the caller's membership. A hidden tribe is visible only to members
+   * and to users with an invitation or invite link; other users get `conversation_not_found`.
+   */
+  'Tribes.Get': [GetTribeRequest, GetTribeResponse];
+  /** List returns the tribes that the caller is a member of. Refresh it on DialogJoined and DialogLeft. */
+  'Tribes.List': [ListTribesRequest, ListTribesResponse];
+  /**
+   * Change updates a tribe's profile or settings, with the same validation as Create. It requires
+   * CHANGE_INFO for the name, description, rules, tags and cover, and CHANGE_SETTINGS for the other
+   * fields.
+   */
+  'Tribes.Change': [ChangeTribeRequest, ChangeTribeResponse];
+  /**
+   * Dissolve schedules a tribe for deletion after `tribe_grace_period`, and notifies its members. Only the
+   * owner can call it, and repeating the call has no effect.
+   *
+   * During the grace period, members can read and leave, but no one can write or join. Afterward, the
+   * tribe's posts are permanently deleted and its groups are dissolved.
+   */
+  'Tribes.Dissolve': [DissolveTribeRequest, DissolveTribeResponse];
+  /** Restore cancels a tribe's deletion during the grace period. Only the owner can call it. */
+  'Tribes.Restore': [RestoreTribeRequest, RestoreTribeResponse];
+  /**
+   * MembershipLog lists when users joined and left a tribe, newest first. Users can always list their own
+   * records. Listing other users' records requires the SEE_LOG right.
+   */
+  'Tribes.MembershipLog': [MembershipLogRequest, MembershipLogResponse];
+  /**
+   * CreateGroup creates a group in a tribe, owned by the caller. It requires the SEND right in the tribe.
+   * Only tribe members can join the group, and rights denied in the tribe are also denied in the group.
+   *
+   * A tribe can have up to 50 groups (`too_many_tribe_groups`), and a member who is not a moderator can
+   * create up to 5.
+   */
+  'Tribes.CreateGroup': [CreateTribeGroupRequest, CreateTribeGroupResponse];
+  /**
+   * Groups lists the groups of a tribe. The caller must be a member of the tribe. Invite-only groups are
+   * included only if the caller is in them or has the DELETE_MESSAGES right.
+   */
+  'Tribes.Groups': [TribeGroupsRequest, TribeGroupsResponse];
+  /** RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
+  'Tribes.RemoveGroup': [RemoveTribeGroupRequest, RemoveTribeGroupResponse];
+  /** Roster returns the users to encrypt messages for, and the calling device's position in the conversation. */
+  'Encryption.Roster': [RosterRequest, RosterResponse];
+  /**
+   * Ack records that the calling device has stored all messages up to a seq, including its own. Once every
+   * device of every member has stored a message, the server erases its ciphertext. It fails with
+   * `field_invalid` if `seq` is beyond the end of the log, which can happen after a server is restored.
+   */
+  'Encryption.Ack': [AckEncryptedRequest, AckEncryptedResponse];
+  /**
+   * Verify checks that a reported plaintext is what a message contained, and returns its author. It fails
+   * with `commitment_mismatch` otherwise. The server does not store the plaintext.
+   */
+  'Encryption.Verify': [VerifyCommitmentRequest, VerifyCommitmentResponse];
+  /** Status returns the caller's identity and addresses, and whether the tenant offers encryption. */
+  'Keys.Status': [KeyStatusRequest, KeyStatusResponse];
+  /**
+   * SetIdentity stores the caller's cross-signing keys, and emits KeysChanged. If the caller has a different
+   * identity, it fails with `identity_exists` unless `replace` is set.
+   */
+  'Keys.SetIdentity': [SetIdentityRequest, SetIdentityResponse];
+  /**
+   * Publish registers the calling device's address, and adds one-time keys. It replaces any other address
+   * of that device. Call it after every connect, because an address expires after `address_ttl` without a
+   * call. It fails with `identity_changed` if `master_key` is not the caller's current one.
+   */
+  'Keys.Publish': [PublishKeysRequest, PublishKeysResponse];
+  /** Get returns the identities and device keys of up to 100 users. */
+  'Keys.Get': [GetKeysRequest, GetKeysResponse];
+  /**
+   * Claim returns a key for starting an Olm session with each of up to 100 addresses. A one-time key is
+   * never returned twice. If an address has none left, or the caller claims too often, the result is its
+   * fallback key. Addresses without any key are omitted.
+   */
+  'Keys.Claim': [ClaimKeysRequest, ClaimKeysResponse];
+  /**
+   * Send appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept
+   * messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an
+   * envelope twice.
+   */
+  'Mailbox.Send': [SendEnvelopesRequest, SendEnvelopesResponse];
+  /**
+   * Read returns the oldest envelopes in the calling device's mailbox. It fails with `address_not_found`
+   * unless the device has published `address`.
+   */
+  'Mailbox.Read': [ReadMailboxRequest, ReadMailboxResponse];
+  /**
+   * Ack deletes the envelopes up to a number. If it fails, call Read again instead of retrying, because a
+   * server that is restored from a backup reuses numbers.
+   */
+  'Mailbox.Ack': [AckMailboxRequest, AckMailboxResponse];
+  /**
+   * Pass returns a token that lets another user send envelopes to the calling device, regardless of the
+   * caller's privacy rules. Blocks and the rules for minors still apply. Nothing is stored.
+   */
+  'Mailbox.Pass': [MailboxPassRequest, MailboxPassResponse];
+  /**
+   * Put creates or replaces an item, and emits VaultChanged. It fails with `vault_version_conflict` if another
+   * device has changed the item since it was read, and with `vault_full` beyond 64 items.
+   */
+  'Vault.Put': [PutVaultItemRequest, PutVaultItemResponse];
+  /** Get returns an item, or fails with `vault_item_not_found`. */
+  'Vault.Get': [GetVaultItemRequest, VaultEntry];
+  /** List returns all items, without their `data`. */
+  'Vault.List': [ListVaultRequest, ListVaultResponse];
+  /** Delete deletes an item and its file, and emits VaultChanged. Deleting a missing item has no effect. */
+  'Vault.Delete': [DeleteVaultItemRequest, DeleteVaultItemResponse];
+  /**
+   * Export requests an export of the caller's data and notifies all their devices. The download becomes
+   * available after `export_delay` and stays available for `export_window`. If an export is already
+   * pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the
+   * previous one fails with `export_requested_recently`.
+   */
+  'Accounts.Export': [ExportRequest, ExportResponse];
+  /** GetExport returns the status of the caller's data export. */
+  'Accounts.GetExport': [GetExportRequest, GetExportResponse];
+  /**
+   * StopExport cancels the caller's data export, if there is one. A download in progress is aborted, and
+   * its file cannot be opened. A new device that is not yet trusted may also call it, because it may be
+   * the owner's only device.
+   */
+  'Accounts.StopExport': [StopExportRequest, StopExportResponse];
+  /**
+   * Delete permanently deletes the caller's account. If `account_delete_delay` is set, the account is
+   * locked for that period first, and CancelDelete can restore it until the period ends.
+   */
+  'Accounts.Delete': [DeleteAccountRequest, DeleteAccountResponse];
+  /**
+   * DeletionPolicy returns whether Delete also deletes the caller's messages, and how long the deletion
+   * can be canceled. Evidence in open staff cases and copies under a legal hold outlive the account. The
+   * response does not reveal whether any exist, so clients should always mention both exceptions.
+   */
+  'Accounts.DeletionPolicy': [DeletionPolicyRequest, DeletionPolicyResponse];
+  /** CancelDelete cancels the scheduled deletion of the caller's account. */
+  'Accounts.CancelDelete': [CancelAccountDeletionRequest, CancelAccountDeletionResponse];
+  /** Get returns when the caller's account was created, and its inactivity limit. */
+  'Accounts.Get': [GetAccountRequest, GetAccountResponse];
+  /**
+   * SetIdleDays sets how many days the caller's account may be inactive before it is deleted
+   * automatically. AccountIdle warns the user 30, 7 and 1 days in advance.
+   */
+  'Accounts.SetIdleDays': [SetIdleDaysRequest, SetIdleDaysResponse];
+  /**
+   * Declare sets the caller's age band from their birth date. If the caller is too young, the call
+   * succeeds and returns `refused_until`. Once the band is set, a date in a different band fails with
+   * `birth_date_already_set`; only staff, Correct or a token's `birthdate` claim can change it.
+   */
+  'Ages.Declare': [DeclareAgeRequest, DeclareAgeResponse];
+  /**
+   * Get returns the caller's age band, any age restrictions on their account, and the tenant's age
+   * settings.
+   */
+  'Ages.Get': [GetAgeRequest, GetAgeResponse];
+  /**
+   * Report reports a user's age as false, like Reports.Send with the reason FALSE_AGE. After 20 calls in a
+   * day, it fails with `too_many_age_reports`.
+   */
+  'Ages.Report': [ReportAgeRequest, ReportAgeResponse];
+  /**
+   * Review returns the age band of the user that an open case is about. The caller must be a moderator or
+   * privacy staff, and must have claimed the case.
+   */
+  'Ages.Review': [ReviewAgeRequest, ReviewAgeResponse];
+  /**
+   * Correct sets a user's age from a verified birth date. It requires a server key. Afterward, the
+   * `birthdate` claim in the user's tokens is ignored.
+   *
+   * If the user is too young, the call fails with `underage_erase_required` unless `erase` is set. With
+   * `erase`, the account is deleted immediately and permanently.
+   */
+  'Ages.Correct': [CorrectAgeRequest, CorrectAgeResponse];
+  /**
+   * Give records the caller's consent to a purpose. It is idempotent. It fails with `consent_text_changed`
+   * if `version` is outdated, and with `guardian_approval_required` if the caller needs a guardian's
+   * approval for the purpose.
+   */
+  'Consents.Give': [GiveConsentRequest, GiveConsentResponse];
+  /** Withdraw withdraws the caller's consent to a purpose, and deletes the data stored for that purpose. */
+  'Consents.Withdraw': [WithdrawConsentRequest, WithdrawConsentResponse];
+  /** List returns every purpose that this server offers, and whether the caller has consented to it. */
+  'Consents.List': [ListConsentsRequest, ListConsentsResponse];
+  /** History returns a page of the caller's consents and withdrawals for one purpose, newest first. */
+  'Consents.History': [ConsentHistoryRequest, ConsentHistoryResponse];
+  /** List returns the devices on which the caller is signed in. */
+  'Devices.List': [ListDevicesRequest, ListDevicesResponse];
+  /**
+   * SignOut signs out one of the caller's devices, or all except the current one. It closes their
+   * connections and invalidates their tokens; a device can sign in again with a newer token. It fails with
+   * `device_not_found` if the device is not signed in.
+   */
+  'Devices.SignOut': [SignOutDeviceRequest, SignOutDeviceResponse];
+  /**
+   * Requirements returns the steps that the caller must complete before they can use the server.
+   *
+   * While a requirement is unmet, the user's connections are closed with code 4503, and most HTTP calls
+   * fail with the code `restricted`. When that happens, call POST /v1/Devices.Requirements, show each
+   * requirement to the user, call the corresponding method over HTTP, and reconnect.
+   */
+  'Devices.Requirements': [RequirementsRequest, RequirementsResponse];
+  /**
+   * Report adds counts to today's totals. Reports are best effort, so do not retry them. It fails with
+   * `diagnostics_consent_required` without the "diagnostics" consent.
+   */
+  'Diagnostics.Report': [ReportDiagnosticsRequest, ReportDiagnosticsResponse];
+  /**
+   * Invite returns a single-use code for the caller to give to their guardian. Repeated calls return the
+   * same code unless `renew` is set. The code expires after 3 days, or earlier if the caller blocks a user
+   * or one of their devices is signed out. It fails with `guardian_not_required` if the caller does not
+   * need a guardian.
+   */
+  'Guardians.Invite': [InviteGuardianRequest, InviteGuardianResponse];
+  /**
+   * Show returns the minor who created a code. Any user who has the code may call it. It fails with
+   * `guardian_code_invalid` if the code is unknown, used or expired.
+   */
+  'Guardians.Show': [ShowGuardianCodeRequest, ShowGuardianCodeResponse];
+  /**
+   * Accept makes the caller the guardian of the minor who created the code, replacing any previous
+   * guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a
+   * device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors.
+   */
+  'Guardians.Accept': [AcceptGuardianRequest, AcceptGuardianResponse];
+  /** List returns the caller's guardian and the minors for whom the caller is the guardian. */
+  'Guardians.List': [ListGuardiansRequest, ListGuardiansResponse];
+  /**
+   * Allow replaces the purposes that a minor may consent to, and withdraws the minor's consent to all
+   * others. Only the minor's guardian may call it.
+   */
+  'Guardians.Allow': [AllowWardRequest, AllowWardResponse];
+  /**
+   * Withdraw ends the caller's guardianship of a minor. The minor cannot use the server until they have a
+   * new guardian.
+   */
+  'Guardians.Withdraw': [WithdrawGuardianRequest, WithdrawGuardianResponse];
   /**
    * Methods returns the sign-in methods that a tenant supports. The response is empty if the tenant does
    * not use the built-in sign-in.
@@ -2038,20 +1367,436 @@ export interface Methods {
   'Credentials.FindUser': [FindUserByAddressRequest, FindUserByAddressResponse];
   /** Log returns a page of the caller's security log, newest first. */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
+  /** Get returns a version of the terms, and how it differs from the version that the caller last accepted. */
+  'Terms.Get': [GetTermsRequest, GetTermsResponse];
   /**
-   * Get returns an ad for a channel, or nothing. Premium users and minors never get one. Call it when the
-   * user opens the channel, and cache the result for 5 minutes.
+   * Accept records that the caller accepts the current terms. It is idempotent, and fails with
+   * `terms_changed` if `version` is not current. Consents.History lists past acceptances under the purpose
+   * "terms".
    */
-  'Sponsored.Get': [GetSponsoredRequest, GetSponsoredResponse];
+  'Terms.Accept': [AcceptTermsRequest, AcceptTermsResponse];
   /**
-   * Record reports what the caller did with an ad. The server stores only daily totals, and which ads the
-   * caller has hidden. It ignores an ad that Get would not return.
+   * Pair adds an accessory to the caller's account and returns its ID. It is idempotent: pairing the same
+   * fingerprint again returns the existing ID. It fails with `too_many_accessories` at the limit set by
+   * the policy key `accessories`.
    */
-  'Sponsored.Record': [RecordSponsoredRequest, RecordSponsoredResponse];
-  /** GetTopic returns a channel's topic and language. The caller must be a subscriber. */
-  'Sponsored.GetTopic': [GetChannelTopicRequest, GetChannelTopicResponse];
-  /** SetTopic replaces a channel's topic and language. It requires the CHANGE_SETTINGS right. */
-  'Sponsored.SetTopic': [SetChannelTopicRequest, SetChannelTopicResponse];
+  'Accessories.Pair': [PairAccessoryRequest, PairAccessoryResponse];
+  /**
+   * Rename changes the name of one of the caller's accessories. It fails with `accessory_not_found` if the
+   * ID is unknown.
+   */
+  'Accessories.Rename': [RenameAccessoryRequest, RenameAccessoryResponse];
+  /**
+   * Unpair deletes one of the caller's accessories, including its fingerprint. The name remains in the
+   * change log. Unpairing an unknown ID has no effect.
+   */
+  'Accessories.Unpair': [UnpairAccessoryRequest, UnpairAccessoryResponse];
+  /**
+   * List returns the caller's accessories and the last 100 changes to them. Log entries expire after
+   * `accessory_log_ttl`.
+   */
+  'Accessories.List': [ListAccessoriesRequest, ListAccessoriesResponse];
+  /**
+   * Report submits the tokens that the caller's phone collected during one six-hour period. It is
+   * idempotent, and the response does not reveal whether any token matched.
+   *
+   * It fails with `too_many_encounter_reports` above `encounter_words` tokens per period, and with
+   * `encounter_report_too_late` once `encounter_report_time` has passed since the period ended.
+   */
+  'Encounters.Report': [ReportMeetingsRequest, ReportMeetingsResponse];
+  /**
+   * List returns a page of the users that the caller has crossed paths with. Both users must still allow
+   * SEE_NEARBY.
+   *
+   * An encounter appears 1 to 6 hours after its period has ended and both phones have reported it, and
+   * expires after `encounter_ttl`. The same two users get at most one encounter per week. Users who meet
+   * on more than 3 days a week get none unless they are friends.
+   */
+  'Encounters.List': [ListEncountersRequest, ListEncountersResponse];
+  /**
+   * Wave records that the caller would like to chat with a user from List. That user finds out only if
+   * they also wave. After a mutual wave, the two can message each other without a message request. Wave is
+   * idempotent, and fails with `encounter_not_found` if the user is not in the caller's list.
+   */
+  'Encounters.Wave': [WaveRequest, WaveResponse];
+  /**
+   * Forget removes one of the caller's encounters from both users' lists. It has no effect if the
+   * encounter does not exist.
+   */
+  'Encounters.Forget': [ForgetEncounterRequest, ForgetEncounterResponse];
+  /**
+   * Start posts a live location message and ends the caller's previous live location in the conversation.
+   * It works in direct conversations and in groups of up to 200 members. The caller must be allowed to
+   * send messages.
+   *
+   * It fails with `live_location_consent_required` until the caller consents to the purpose
+   * "live_location" (Consents.Give). A user can share in 10 conversations at once
+   * (`too_many_live_locations`), and a conversation can have 20 live locations
+   * (`too_many_live_locations_in_chat`).
+   */
+  'Live.Start': [StartLiveRequest, StartLiveResponse];
+  /**
+   * Move updates the caller's position and sends LiveMoved. Call it every 10 seconds if the user has moved
+   * at least 10 meters, and every 60 seconds otherwise. A call within 5 seconds of the previous one
+   * succeeds but has no effect.
+   *
+   * Only the device that called Start may call it (`location_on_other_device`). Stop sending updates when
+   * it fails with `live_location_ended`.
+   */
+  'Live.Move': [MoveLiveRequest, MoveLiveResponse];
+  /**
+   * Stop ends the caller's live location. Any of the caller's devices may call it, and it succeeds even if
+   * sharing has already ended.
+   */
+  'Live.Stop': [StopLiveRequest, StopLiveResponse];
+  /**
+   * List returns a conversation's active live locations. The caller must be a member. Treat any live
+   * location that is not listed as ended. Signals can be lost, so call List after every reconnect, and
+   * once a minute while a live location is on screen.
+   */
+  'Live.List': [ListLiveRequest, ListLiveResponse];
+  /** Own lists the conversations in which the caller is sharing a live location. */
+  'Live.Own': [OwnLiveRequest, OwnLiveResponse];
+  /**
+   * Set replaces the caller's tags. Unless the list is empty, the caller must be an adult who has
+   * consented to the purpose "interests" (`interests_consent_required`). To limit guessing, a user can add
+   * only `interests_per_day` tags per day (`interests_daily_limit`).
+   */
+  'Interests.Set': [SetInterestsRequest, SetInterestsResponse];
+  /**
+   * Pause turns interest matching off or back on. While it is paused, the caller's tags are kept but not
+   * used, and the caller's Nearby.Find results are sorted by distance.
+   */
+  'Interests.Pause': [PauseInterestsRequest, PauseInterestsResponse];
+  /** Get returns the caller's tags and whether matching is paused. */
+  'Interests.Get': [GetInterestsRequest, GetInterestsResponse];
+  /**
+   * Show makes the caller visible to nearby users, immediately and for a limited time. Call it only at the
+   * user's request; calling it automatically on entering a cell would reveal when the user crossed the
+   * border.
+   *
+   * The caller must be an adult (`nearby_adults_only`) who has consented to the purpose "nearby"
+   * (`nearby_consent_required`). Calls that set a cell are limited by `nearby_shows_per_day`
+   * (`nearby_daily_limit`).
+   */
+  'Nearby.Show': [ShowNearbyRequest, ShowNearbyResponse];
+  /**
+   * Move reports that the caller is in a new cell. Other users see the change at the caller's next
+   * scheduled update, which runs every 15 minutes for the smallest areas and up to every 2 hours for
+   * districts.
+   *
+   * Only the device that called Show may call it (`location_on_other_device`). It fails with
+   * `nearby_sharing_ended` if the caller is not visible.
+   */
+  'Nearby.Move': [MoveNearbyRequest, MoveNearbyResponse];
+  /**
+   * Hide immediately removes the caller from all nearby results. It has no effect if the caller is already
+   * hidden.
+   */
+  'Nearby.Hide': [HideNearbyRequest, HideNearbyResponse];
+  /** State reports whether the caller is visible to nearby users, and in which area. */
+  'Nearby.State': [NearbyStateRequest, NearbyStateResponse];
+  /**
+   * Find returns a page of the visible users around the caller's area. The caller must also be visible
+   * (`nearby_visibility_required`), and both users must allow SEE_NEARBY. Results are capped at
+   * `nearby_people`, so in a crowded area one user may see another without being seen. The caller's stored
+   * filters apply after this cap (see SetFilters).
+   */
+  'Nearby.Find': [FindNearbyRequest, FindNearbyResponse];
+  /**
+   * Recheck reports which users on a page of Find are no longer listed, for example because they have
+   * hidden. Call it every few seconds while the list is on screen; it runs no search and uses no daily quota.
+   * It fails with `nearby_list_expired` after the caller's area or duration changes.
+   */
+  'Nearby.Recheck': [RecheckNearbyRequest, RecheckNearbyResponse];
+  /**
+   * SetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who
+   * can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn.
+   */
+  'Nearby.SetFilters': [SetNearbyFiltersRequest, SetNearbyFiltersResponse];
+  /** GetFilters returns the caller's filters. */
+  'Nearby.GetFilters': [GetNearbyFiltersRequest, GetNearbyFiltersResponse];
+  /**
+   * Put adds a group or channel to the map, or moves it. The caller must be an admin. Anyone must be able
+   * to join the conversation (`place_not_open`), and a group must have `history_hidden` set
+   * (`place_history_visible`). The place counts toward the caller's `places_per_person` limit
+   * (`too_many_places`), but other users cannot see who added it.
+   *
+   * The place is removed if any of these conditions stops holding, if the caller loses access to the map,
+   * or if the conversation is dissolved. It is never restored automatically. Clients should show members
+   * that their group is on the map.
+   */
+  'Places.Put': [PutPlaceRequest, PutPlaceResponse];
+  /**
+   * Remove takes a conversation off the map. Any admin may call it. It has no effect if the conversation
+   * is not on the map.
+   */
+  'Places.Remove': [RemovePlaceRequest, RemovePlaceResponse];
+  /** Get returns a conversation's location. It is available to members and to any user who can use the map. */
+  'Places.Get': [GetPlaceRequest, GetPlaceResponse];
+  /**
+   * Around returns a page of the places in a district. The caller must be an adult (`places_adults_only`),
+   * but does not need to be visible in Nearby. To find the closest places without revealing an exact
+   * position, query the user's district and its neighbors, then sort by distance on the device.
+   */
+  'Places.Around': [AroundPlacesRequest, AroundPlacesResponse];
+  /**
+   * Own lists the conversations that the caller has put on the map. It fails with `places_disabled` or
+   * `places_adults_only` if the caller cannot use the map.
+   */
+  'Places.Own': [OwnPlacesRequest, OwnPlacesResponse];
+  /**
+   * Join starts a call, or joins the conversation's current call. To answer, set `call_id`: if that call has
+   * ended, Join fails with `call_ended` and rings no one.
+   *
+   * It fails with `answered_elsewhere` if another of the caller's devices is in the call, and with `call_full`.
+   * A device that joins again, such as after a reload, gets a new participant ID. After 10 unanswered calls in an
+   * hour, starting another one fails with `too_many_unanswered_calls`.
+   */
+  'Calls.Join': [JoinCallRequest, JoinCallResponse];
+  /** Leave cancels, declines or hangs up. It does nothing if the call has ended. */
+  'Calls.Leave': [LeaveCallRequest, LeaveCallResponse];
+  /**
+   * Signal sends a CallSignaled event to another joined participant. The server never stores it, and it may be
+   * lost, so repeat it until the peer acknowledges it.
+   */
+  'Calls.Signal': [SignalCallRequest, SignalCallResponse];
+  /**
+   * Stay is a joined device's heartbeat. Call it every 20 seconds; the server removes a device after 60 seconds
+   * without one. It fails with `call_ended` or `not_in_call`.
+   */
+  'Calls.Stay': [StayInCallRequest, StayInCallResponse];
+  /** Get returns the conversation's current call. Call it when you open a chat, and after a reconnect. */
+  'Calls.Get': [GetCallRequest, GetCallResponse];
+  /** ListIncoming returns the calls that are ringing for the caller. Call it after connecting. */
+  'Calls.ListIncoming': [ListIncomingCallsRequest, ListIncomingCallsResponse];
+  /**
+   * Servers returns the media servers and credentials for a joined device. Call it again before every ICE
+   * restart: if the call's relay is down, it moves the whole call to another one.
+   */
+  'Calls.Servers': [CallServersRequest, CallServersResponse];
+  /**
+   * Missed returns the most important messages in a range of one conversation. The range defaults to the
+   * caller's unread messages. The caller must be able to read the conversation.
+   */
+  'Catchup.Missed': [MissedRequest, MissedResponse];
+  /**
+   * Overview summarizes up to 8 of the caller's unread chats, with up to 3 highlights each. Chats that
+   * mention the caller come first, then direct chats, then the rest by recency. Message requests and
+   * hidden chats are omitted. Muted and archived chats are included only if they mention the caller.
+   */
+  'Catchup.Overview': [MissedOverviewRequest, MissedOverviewResponse];
+  /**
+   * Begin starts a resumable upload and returns the file's ref. It is equivalent to POST /v1/uploads. Send
+   * the content with PATCH /v1/uploads/<ref>. The file is deleted unless it is completed and used within
+   * `upload_ttl`.
+   *
+   * It fails with `file_too_large` above `max_file_bytes`, with `file_quota_exceeded` above
+   * `file_quota_bytes`, and with `too_many_uploads` above `max_uploads`.
+   */
+  'Files.Begin': [BeginFileRequest, BeginFileResponse];
+  /**
+   * BeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users
+   * can call it and upload the file even while they are suspended.
+   */
+  'Files.BeginAttachment': [BeginAttachmentRequest, BeginAttachmentResponse];
+  /**
+   * List returns a page of the caller's files, newest first, along with the caller's storage usage and
+   * limits.
+   */
+  'Files.List': [ListFilesRequest, ListFilesResponse];
+  /**
+   * Delete deletes one of the caller's files or cancels its upload. Messages that contain the file remain,
+   * but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the
+   * caller's avatar.
+   */
+  'Files.Delete': [DeleteFileRequest, DeleteFileResponse];
+  /**
+   * Link returns a temporary URL that downloads a file without an access token, for use in media players
+   * and browser downloads. The URL expires after an hour, or sooner if the caller's token expires or the
+   * caller loses access to the file. A server key can access only reported files and tribe covers.
+   */
+  'Files.Link': [LinkFileRequest, LinkFileResponse];
+  /**
+   * Shared returns a page of a conversation's messages that have attachments, newest first. It includes
+   * only messages that the caller can read, and omits stickers, link previews and view-once images.
+   */
+  'Files.Shared': [SharedFilesRequest, SharedFilesResponse];
+  /**
+   * Open opens a view-once image, after which the calling device can download it for one minute. Each
+   * recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail
+   * with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`.
+   */
+  'Files.Open': [OpenOnceRequest, OpenOnceResponse];
+  /** Openable reports whether the caller can still open a view-once image, without opening it. */
+  'Files.Openable': [OpenableRequest, OpenableResponse];
+  /**
+   * Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/<id>.
+   * Any signed-in user who knows the ID can then download it from /v1/encrypted-files/<id>.
+   *
+   * It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and
+   * with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's
+   * daily upload budget.
+   */
+  'EncryptedFiles.Begin': [BeginEncryptedFileRequest, BeginEncryptedFileResponse];
+  /** Delete deletes a file or cancels its upload. Deleting a missing file has no effect. */
+  'EncryptedFiles.Delete': [DeleteEncryptedFileRequest, DeleteEncryptedFileResponse];
+  /**
+   * Pin pins a message and emits Pinned. The caller needs the PIN right, which both users of a direct
+   * conversation have. Pinning a message again has no effect. It fails with `too_many_pins` beyond
+   * `max_pins`.
+   */
+  'Pins.Pin': [PinRequest, PinResponse];
+  /** Unpin unpins one message or all messages, and emits Unpinned. The caller needs the PIN right. */
+  'Pins.Unpin': [UnpinRequest, UnpinResponse];
+  /**
+   * List returns the pinned messages that the caller can see, newest message first. Current and former
+   * members can call it.
+   */
+  'Pins.List': [ListPinsRequest, ListPinsResponse];
+  /**
+   * Fetch returns the title, description and image of a web page. The image is stored as one of the
+   * caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each
+   * limited to 5 seconds, 2 MiB and 3 redirects.
+   *
+   * It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with
+   * `too_many_link_previews` beyond 30 calls per minute, or 3 at once.
+   */
+  'Previews.Fetch': [FetchPreviewRequest, FetchPreviewResponse];
+  /**
+   * Set adds or removes the preview of one of the caller's text messages. It emits MessageEdited, but
+   * does not change `edited_at`. Use it when a message is sent before Fetch returns.
+   *
+   * A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a
+   * minute after the message was sent or edited.
+   */
+  'Previews.Set': [SetPreviewRequest, SetPreviewResponse];
+  /** Settings reports whether the server fetches previews for the caller. */
+  'Previews.Settings': [PreviewSettingsRequest, PreviewSettingsResponse];
+  /**
+   * SetEnabled turns Fetch on or off for all of the caller's devices. The caller still sees the previews
+   * that other users send.
+   */
+  'Previews.SetEnabled': [SetPreviewsEnabledRequest, SetPreviewsEnabledResponse];
+  /**
+   * Get returns the supported push providers, the caller's notification settings, and whether the calling
+   * device is registered.
+   */
+  'Push.Get': [GetPushRequest, GetPushResponse];
+  /**
+   * Register stores a push token for the calling device, replacing any previous token. It fails with
+   * `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if
+   * the provider is not configured.
+   *
+   * The token is deleted when:
+   * - the device signs in again, is signed out or is forgotten
+   * - another device or account registers the same token
+   * - the user withdraws consent
+   * - the provider reports that the token is invalid
+   * - it has not been registered again within `push_token_ttl` (270 days by default)
+   */
+  'Push.Register': [RegisterPushRequest, RegisterPushResponse];
+  /** Unregister deletes the calling device's push token, if it has one. */
+  'Push.Unregister': [UnregisterPushRequest, UnregisterPushResponse];
+  /**
+   * SetSettings replaces the caller's notification settings, which apply to all of the caller's devices.
+   * To mute a single conversation, use Dialogs.SetMuted.
+   */
+  'Push.SetSettings': [SetPushSettingsRequest, SetPushSettingsResponse];
+  /**
+   * SetForeground reports whether the app is in the foreground on this device. Call it whenever the app is
+   * shown or hidden, and every 45 seconds while it is shown, even on a device without a push token.
+   *
+   * After `foreground: true`, notifications for all of the user's devices are held for up to a minute. The
+   * next call discards them, since the user was active. If there is no further call, or the user goes
+   * offline, they are delivered.
+   *
+   * Each call also retracts notifications for messages that the user has read from the user's other
+   * devices. Browsers are excluded, because they penalize pushes that display nothing. The app must clear
+   * notifications on the calling device itself.
+   */
+  'Push.SetForeground': [SetForegroundRequest, SetForegroundResponse];
+  /**
+   * SetNotifyAll sets whether the caller is notified of every message in a large conversation. By default,
+   * large conversations push only mentions. The caller must be a member.
+   */
+  'Push.SetNotifyAll': [SetNotifyAllRequest, SetNotifyAllResponse];
+  /** GetNotifyAll returns the caller's SetNotifyAll setting for a conversation. */
+  'Push.GetNotifyAll': [GetNotifyAllRequest, GetNotifyAllResponse];
+  /**
+   * React replaces the caller's reactions to a message. It emits Reacted, except in a tribe. The caller
+   * needs the REACT right, but any member can remove all of their reactions. Tribe posts and comments
+   * accept only a like (❤️).
+   *
+   * It fails with `too_many_reactions` beyond `max_reactions_by_user`, and with
+   * `too_many_distinct_reactions` beyond `max_reactions_by_message`.
+   */
+  'Reactions.React': [ReactRequest, ReactResponse];
+  /**
+   * List returns the reaction counts and the caller's own reactions for up to `history_page` messages.
+   * Current and former members can call it.
+   */
+  'Reactions.List': [ListReactionsRequest, ListReactionsResponse];
+  /**
+   * Actors returns a page of the users who reacted to a message. In a channel, only admins can call it
+   * (`subscribers_hidden`), and in a tribe, only the post's author (`post_reactors_hidden`). It is not
+   * available for comments (`comment_reactors_hidden`).
+   */
+  'Reactions.Actors': [ReactionActorsRequest, ReactionActorsResponse];
+  /**
+   * Set creates or reschedules a reminder for a message that the caller can read. When it is due, the
+   * caller's devices receive one ReminderDue event and a push notification. It fails with
+   * `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be
+   * deleted first.
+   */
+  'Reminders.Set': [SetReminderRequest, SetReminderResponse];
+  /**
+   * Cancel deletes one of the caller's reminders, whether pending or due. It succeeds even if the reminder
+   * does not exist.
+   */
+  'Reminders.Cancel': [CancelReminderRequest, CancelReminderResponse];
+  /** List returns all of the caller's reminders, earliest first. Due reminders are kept for `reminder_ttl`. */
+  'Reminders.List': [ListRemindersRequest, ListRemindersResponse];
+  /**
+   * Messages searches the messages, posts and comments in all of the caller's chats, newest first.
+   * Matching comments are listed directly before their post. It fails with `search_query_required` if the
+   * filter has no words, author or kind.
+   *
+   * Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each
+   * tribe or page are searched. Use Within to search the rest.
+   */
+  'Search.Messages': [SearchMessagesRequest, SearchMessagesResponse];
+  /**
+   * Within searches a single conversation that the caller can read. For a tribe or page, it covers both
+   * posts and comments. Results are ordered as in Messages.
+   */
+  'Search.Within': [SearchWithinRequest, SearchMessagesResponse];
+  /**
+   * Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any
+   * other user is found only by exact username, or with MemberDirectory.Search.
+   */
+  'Search.Names': [SearchNamesRequest, SearchNamesResponse];
+  /**
+   * Members searches the members of a group, channel or tribe by name. It finds only members whom
+   * Groups.Members lists for the caller.
+   */
+  'Search.Members': [SearchMembersRequest, SearchMembersResponse];
+  /**
+   * Frequent returns the users and groups that the caller messages most. Recent messages count more: a
+   * message's weight decays to about a third in 4 weeks. The list is computed on each call and never
+   * stored.
+   */
+  'Search.Frequent': [FrequentRequest, FrequentResponse];
+  /**
+   * SetFrequent turns the caller's lists of frequent chats and inline bots on or off. After they are turned
+   * back on, only new messages count.
+   */
+  'Search.SetFrequent': [SetFrequentRequest, SetFrequentResponse];
+  /**
+   * ForgetFrequent removes a chat from the caller's list of frequent chats. The chat can reappear if the
+   * caller sends new messages to it.
+   */
+  'Search.ForgetFrequent': [ForgetFrequentRequest, ForgetFrequentResponse];
   /** List returns the caller's installed packs and recently sent stickers. */
   'Stickers.List': [ListStickersRequest, ListStickersResponse];
   /** GetPack returns a pack with all of its stickers. The pack need not be installed. */
@@ -2085,14 +1830,6 @@ export interface Methods {
    * messages. The deletion completes shortly after the call returns.
    */
   'Stickers.TakeDown': [TakeDownStickerPackRequest, TakeDownStickerPackResponse];
-  /** Get returns a version of the terms, and how it differs from the version that the caller last accepted. */
-  'Terms.Get': [GetTermsRequest, GetTermsResponse];
-  /**
-   * Accept records that the caller accepts the current terms. It is idempotent, and fails with
-   * `terms_changed` if `version` is not current. Consents.History lists past acceptances under the purpose
-   * "terms".
-   */
-  'Terms.Accept': [AcceptTermsRequest, AcceptTermsResponse];
   /**
    * SetAutoDelete sets how long new messages are kept, and emits AutoDeleteChanged. Existing messages are
    * not affected. The caller needs the CHANGE_SETTINGS right, except in a direct conversation. It fails
@@ -2127,83 +1864,6 @@ export interface Methods {
   'Timers.CancelScheduled': [CancelScheduledRequest, CancelScheduledResponse];
   /** Scheduled returns a page of the caller's scheduled messages in a conversation. */
   'Timers.Scheduled': [ScheduledRequest, ScheduledResponse];
-  /** Capabilities returns the translation and transcription providers, and the supported target languages. */
-  'Translations.Capabilities': [TranslationCapabilitiesRequest, TranslationCapabilitiesResponse];
-  /**
-   * Translate translates the text or caption of a message or post that the caller can read. To translate a
-   * whole chat, call it for each message as it scrolls into view. The result is machine-generated, so
-   * render it as plain text.
-   *
-   * It fails with `translation_consent_required` without the "translation" consent, and with
-   * `daily_translation_limit_reached` beyond `translated_chars_per_day`.
-   */
-  'Translations.Translate': [TranslateRequest, TranslateResponse];
-  /**
-   * Transcribe converts a voice message or a video of up to 5 minutes to text. The provider receives only
-   * the audio track. The caller must be able to read the message, and the call can take several minutes.
-   *
-   * It fails with `transcription_consent_required` without the "transcription" consent, and with
-   * `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium,
-   * other users get `premium_required`.
-   */
-  'Translations.Transcribe': [TranscribeRequest, TranscribeResponse];
-  /**
-   * List returns all data processors, based on the server's current configuration. Any user, or a server
-   * key with read access, can call it.
-   */
-  'Processors.List': [ListProcessorsRequest, ListProcessorsResponse];
-  /**
-   * Create creates a tribe owned by the caller, with one custom role named "Moderator". A user can own up
-   * to `max_tribes_owned` tribes (`too_many_owned_tribes`).
-   *
-   * The name of a listed or public tribe must not look like that of another listed or public tribe
-   * (`tribe_name_taken`). Minors can create only hidden tribes without a home area
-   * (`tribe_setting_adults_only`).
-   */
-  'Tribes.Create': [CreateTribeRequest, CreateTribeResponse];
-  /**
-   * Get returns a tribe's profile and the caller's membership. A hidden tribe is visible only to members
-   * and to users with an invitation or invite link; other users get `conversation_not_found`.
-   */
-  'Tribes.Get': [GetTribeRequest, GetTribeResponse];
-  /** List returns the tribes that the caller is a member of. Refresh it on DialogJoined and DialogLeft. */
-  'Tribes.List': [ListTribesRequest, ListTribesResponse];
-  /**
-   * Change updates a tribe's profile or settings, with the same validation as Create. It requires
-   * CHANGE_INFO for the name, description, rules, tags and cover, and CHANGE_SETTINGS for the other
-   * fields.
-   */
-  'Tribes.Change': [ChangeTribeRequest, ChangeTribeResponse];
-  /**
-   * Dissolve schedules a tribe for deletion after `tribe_grace_period`, and notifies its members. Only the
-   * owner can call it, and repeating the call has no effect.
-   *
-   * During the grace period, members can read and leave, but no one can write or join. Afterward, the
-   * tribe's posts are permanently deleted and its groups are dissolved.
-   */
-  'Tribes.Dissolve': [DissolveTribeRequest, DissolveTribeResponse];
-  /** Restore cancels a tribe's deletion during the grace period. Only the owner can call it. */
-  'Tribes.Restore': [RestoreTribeRequest, RestoreTribeResponse];
-  /**
-   * MembershipLog lists when users joined and left a tribe, newest first. Users can always list their own
-   * records. Listing other users' records requires the SEE_LOG right.
-   */
-  'Tribes.MembershipLog': [MembershipLogRequest, MembershipLogResponse];
-  /**
-   * CreateGroup creates a group in a tribe, owned by the caller. It requires the SEND right in the tribe.
-   * Only tribe members can join the group, and rights denied in the tribe are also denied in the group.
-   *
-   * A tribe can have up to 50 groups (`too_many_tribe_groups`), and a member who is not a moderator can
-   * create up to 5.
-   */
-  'Tribes.CreateGroup': [CreateTribeGroupRequest, CreateTribeGroupResponse];
-  /**
-   * Groups lists the groups of a tribe. The caller must be a member of the tribe. Invite-only groups are
-   * included only if the caller is in them or has the DELETE_MESSAGES right.
-   */
-  'Tribes.Groups': [TribeGroupsRequest, TribeGroupsResponse];
-  /** RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
-  'Tribes.RemoveGroup': [RemoveTribeGroupRequest, RemoveTribeGroupResponse];
   /**
    * Type sends the caller's current activity to the other members as a Typed signal. Repeat it every few
    * seconds while the activity continues. The caller needs the SEND right.
@@ -2212,17 +1872,357 @@ export interface Methods {
    * `max_typing_members`, in discreet mode, or before the caller accepts a message request.
    */
   'Typing.Type': [TypeRequest, TypeResponse];
+  /** Roles returns the roles that the caller can use. A server key that acts as a user has none. */
+  'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
+  /** List returns all members of staff, sorted by user ID. It requires the ADMIN role. */
+  'Staff.List': [ListStaffRequest, ListStaffResponse];
+  /** Set replaces another user's roles, shortly after it returns. It requires the ADMIN role. */
+  'Staff.Set': [SetStaffRolesRequest, SetStaffRolesResponse];
+  /** Grant replaces a user's roles with a server key. The user need not have signed in yet. */
+  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
   /**
-   * Put creates or replaces an item, and emits VaultChanged. It fails with `vault_version_conflict` if another
-   * device has changed the item since it was read, and with `vault_full` beyond 64 items.
+   * List returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries
+   * about the caller. With a filter, a page can be empty and still have a cursor.
    */
-  'Vault.Put': [PutVaultItemRequest, PutVaultItemResponse];
-  /** Get returns an item, or fails with `vault_item_not_found`. */
-  'Vault.Get': [GetVaultItemRequest, VaultEntry];
-  /** List returns all items, without their `data`. */
-  'Vault.List': [ListVaultRequest, ListVaultResponse];
-  /** Delete deletes an item and its file, and emits VaultChanged. Deleting a missing item has no effect. */
-  'Vault.Delete': [DeleteVaultItemRequest, DeleteVaultItemResponse];
+  'Audit.List': [ListAuditRequest, ListAuditResponse];
+  /**
+   * Mine returns the latest actions that concern the caller, newest first. It omits open cases and
+   * confidential orders, and does not identify the member of staff.
+   */
+  'Audit.Mine': [MyAuditRequest, MyAuditResponse];
+  /**
+   * Checkpoint returns a signed hash of the whole log. Store it outside the server, and pass it to
+   * `kith audit verify` later. It requires the AUDITOR role or a server key.
+   */
+  'Audit.Checkpoint': [AuditCheckpointRequest, AuditCheckpointResponse];
+  /**
+   * Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
+   * need a second approver, so they are sent with Cases.Decide instead.
+   */
+  'ServiceMessages.Send': [SendServiceMessageRequest, SendServiceMessageResponse];
+  /** Get returns a service message or a dry run, with its progress. */
+  'ServiceMessages.Get': [GetServiceMessageRequest, GetServiceMessageResponse];
+  /** List returns service messages, newest first. It omits dry runs, so a page can be short. */
+  'ServiceMessages.List': [ListServiceMessagesRequest, ListServiceMessagesResponse];
+  /** Cancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled. */
+  'ServiceMessages.Cancel': [CancelServiceMessageRequest, CancelServiceMessageResponse];
+  /** GetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead. */
+  'ServiceMessages.GetSettings': [GetServiceSettingsRequest, GetServiceSettingsResponse];
+  /** SetSettings opts the caller out of surveys, or back in. */
+  'ServiceMessages.SetSettings': [SetServiceSettingsRequest, SetServiceSettingsResponse];
+  /**
+   * SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
+   * it is available to suspended users.
+   */
+  'ServiceMessages.SecurityNotices': [SecurityNoticesRequest, SecurityNoticesResponse];
+  /** GetRestriction returns whether the processing of the caller's data is restricted at their request. */
+  'DataRights.GetRestriction': [GetProcessingRestrictionRequest, GetProcessingRestrictionResponse];
+  /** EndRestriction ends the restriction, if there is one. It does not restore the withdrawn consents. */
+  'DataRights.EndRestriction': [EndProcessingRestrictionRequest, EndProcessingRestrictionResponse];
+  /**
+   * Open opens a support or rights request for the caller. Privacy staff can also open a rights request for
+   * another user, a legal case or an incident. To report abuse, use Reports.Send. A user's rights request fails
+   * with `identity_confirmation_required` unless they have recently confirmed a credential.
+   */
+  'Cases.Open': [OpenCaseRequest, OpenCaseResponse];
+  /** Reply adds a message from the requester, a reviewer's reply to the requester, or a note for reviewers. */
+  'Cases.Reply': [ReplyToCaseRequest, ReplyToCaseResponse];
+  /**
+   * Get returns a case and the entries that the caller can read, oldest first. Staff and server keys must
+   * call Claim first (`case_claim_required`).
+   */
+  'Cases.Get': [GetCaseRequest, GetCaseResponse];
+  /** Mine lists the caller's reports, appeals and requests, most recently updated first. */
+  'Cases.Mine': [MyCasesRequest, MyCasesResponse];
+  /** MarkRead clears the `unread` flag of one of the caller's cases. */
+  'Cases.MarkRead': [MarkCaseReadRequest, MarkCaseReadResponse];
+  /**
+   * List returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns
+   * no personal data, and omits cases about the caller.
+   */
+  'Cases.List': [ListCasesRequest, ListCasesResponse];
+  /**
+   * Claim records the caller's access in the audit log, and lets them read the case for 15 minutes. Unless
+   * another reviewer has claimed the case, it also reserves the decision for that time. A tribe's moderators
+   * do not need to claim cases.
+   */
+  'Cases.Claim': [ClaimCaseRequest, ClaimCaseResponse];
+  /**
+   * Move transfers a case to another staff queue. A tribe's moderators use it to escalate a case to staff.
+   * A support request that moves to the privacy queue becomes a rights request.
+   */
+  'Cases.Move': [MoveCaseRequest, MoveCaseResponse];
+  /** Extend doubles the time allowed for a case. Staff can do this once. */
+  'Cases.Extend': [ExtendCaseRequest, ExtendCaseResponse];
+  /**
+   * Decide applies a decision and closes the case. It fails with `case_already_decided` if another decision
+   * came first. A decision that needs a second approver becomes the case's `proposal` instead. If a tribe's
+   * moderator decides a case that is also in a staff queue, it stays open for staff.
+   */
+  'Cases.Decide': [DecideCaseRequest, DecideCaseResponse];
+  /** Approve applies or rejects another reviewer's proposal. Its author can only reject it. */
+  'Cases.Approve': [ApproveCaseRequest, ApproveCaseResponse];
+  /**
+   * Send reports a message, post, comment, album item, conversation or user that the caller can see, and copies
+   * it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not
+   * told who sent the report.
+   *
+   * A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`).
+   */
+  'Reports.Send': [SendReportRequest, SendReportResponse];
+  /**
+   * List returns the caller's sanctions: active ones first, then newest first. It never identifies a
+   * reporter or a reviewer.
+   */
+  'Sanctions.List': [ListSanctionsRequest, ListSanctionsResponse];
+  /**
+   * Appeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the
+   * sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision.
+   */
+  'Sanctions.Appeal': [AppealSanctionRequest, AppealSanctionResponse];
+  /**
+   * History lists the sanctions of the user that a case is about. The case must be in the moderation queue,
+   * and the caller must have claimed it.
+   */
+  'Sanctions.History': [SanctionHistoryRequest, ListSanctionsResponse];
+  /** Lift undoes one of the sanctions that History returns, without an appeal. The case can be closed. */
+  'Sanctions.Lift': [LiftSanctionRequest, LiftSanctionResponse];
+  /** Set replaces the caller's contact details. Other developers cannot see them. */
+  'Developers.Set': [SetDeveloperRequest, SetDeveloperResponse];
+  /** List returns the caller's contact details and apps, and the plans on offer. */
+  'Apps.List': [ListAppsRequest, ListAppsResponse];
+  /** Create creates an app on the default plan, and returns its client secret. Call Developers.Set first. */
+  'Apps.Create': [CreateAppRequest, CreateAppResponse];
+  /** Get returns an app with its settings and its valid client secrets. */
+  'Apps.Get': [GetAppRequest, GetAppResponse];
+  /** Set changes the settings that Get lists. If any setting is invalid, nothing changes. */
+  'Apps.Set': [SetAppRequest, SetAppResponse];
+  /** RotateSecret returns a new client secret, and revokes the earlier ones after a grace period. */
+  'Apps.RotateSecret': [RotateAppSecretRequest, RotateAppSecretResponse];
+  /** Usage returns an app's quotas and its daily usage. */
+  'Apps.Usage': [AppUsageRequest, AppUsageResponse];
+  /** Link returns a link that opens the web client as an existing user of the app, for one hour. */
+  'Apps.Link': [AppLinkRequest, AppLinkResponse];
+  /** Delete permanently deletes an app with all its data, and ends its subscription without a refund. */
+  'Apps.Delete': [DeleteAppRequest, DeleteAppResponse];
+  /** Callbacks returns an app's callback rules and their recent deliveries. */
+  'Apps.Callbacks': [AppCallbacksRequest, AppCallbacksResponse];
+  /** AddCallback adds a callback rule, and returns its secret. The URL must be a public HTTPS address. */
+  'Apps.AddCallback': [AddAppCallbackRequest, AddAppCallbackResponse];
+  /** RemoveCallback removes a callback rule. */
+  'Apps.RemoveCallback': [RemoveAppCallbackRequest, RemoveAppCallbackResponse];
+  /** ReplayCallbacks retries an app's failed post-send callbacks now. */
+  'Apps.ReplayCallbacks': [ReplayAppCallbacksRequest, ReplayAppCallbacksResponse];
+  /**
+   * Subscribe returns the URL of the provider's checkout page for a paid plan. It fails with
+   * `app_already_subscribed` until the app's current subscription has ended.
+   */
+  'Apps.Subscribe': [SubscribeAppRequest, SubscribeAppResponse];
+  /**
+   * SetRenewal cancels or resumes an app's subscription. After a cancellation, the app returns to the
+   * default plan at the end of the paid period.
+   */
+  'Apps.SetRenewal': [SetAppRenewalRequest, SetAppRenewalResponse];
+  /**
+   * Refresh fetches an app's subscription from the provider. Call it after checkout, because the provider's
+   * webhook can be late.
+   */
+  'Apps.Refresh': [RefreshAppRequest, RefreshAppResponse];
+  /**
+   * Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
+   * returns `created` as false.
+   */
+  'Users.Create': [CreateUserRequest, CreateUserResponse];
+  /**
+   * List returns a page of the tenant's users, oldest first. It omits bots and the user `admin`.
+   * A new item appears a moment after its creation.
+   */
+  'Users.List': [ListUsersRequest, ListUsersResponse];
+  /**
+   * Get returns a user's name, creation time, online status, suspension and metadata. It fails with
+   * `user_not_found` if the user does not exist.
+   */
+  'Users.Get': [GetUserRequest, GetUserResponse];
+  /**
+   * Suspend disconnects a user and blocks their access until Reinstate is called. A suspended user can
+   * still appeal, contact support, export their data and delete their account.
+   */
+  'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
+  /** Reinstate lifts all of a user's suspensions. It does nothing if the user is not suspended. */
+  'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
+  /**
+   * Token issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`.
+   * With Kith's accounts, if the user has no credentials, the token's holder can add the first one, so the
+   * token can serve as an invitation or restore access. Revoking the server key does not invalidate the
+   * token; use Devices.SignOut for that.
+   */
+  'Users.Token': [UserTokenRequest, UserTokenResponse];
+  /**
+   * SetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike
+   * Credentials.SetPassword, it does not check the password's strength.
+   */
+  'Users.SetPassword': [SetUserPasswordRequest, SetUserPasswordResponse];
+  /**
+   * SetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total
+   * 2 KiB. Other users cannot read them.
+   */
+  'Users.SetMetadata': [SetUserMetadataRequest, SetUserMetadataResponse];
+  /**
+   * Search returns the users whose names match, oldest account first. It omits suspended users, users on either
+   * side of a block, and minors whom the caller could not find by username. It fails with
+   * `member_directory_disabled` if the directory is off, and with `account_limited` if the caller is limited.
+   */
+  'MemberDirectory.Search': [SearchMemberDirectoryRequest, SearchMemberDirectoryResponse];
+  /**
+   * Save adds a user to the caller's contacts, or renames an existing contact. It fails with
+   * `too_many_contacts` if the caller has reached `max_contacts`.
+   */
+  'Contacts.Save': [SaveContactRequest, SaveContactResponse];
+  /** Remove removes a user from the caller's contacts. It does nothing if the user is not a contact. */
+  'Contacts.Remove': [RemoveContactRequest, RemoveContactResponse];
+  /** List returns a page of the caller's contacts. */
+  'Contacts.List': [ListContactsRequest, ListContactsResponse];
+  /**
+   * Import uploads entries from a phone's address book, and adds the matching users to the caller's
+   * contacts. It fails with `contacts_consent_required` unless the caller has consented to the purpose
+   * "contacts" (see Consents.Give).
+   *
+   * Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second.
+   * A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is
+   * indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up
+   * later appear after several hours, with a notice in Notices.ListPeople. It stores only a keyed hash of
+   * each number.
+   *
+   * Importing a number again updates its name. Send about 200 contacts per request to stay under the 64
+   * KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails
+   * with `too_many_contact_lookups`.
+   */
+  'Contacts.Import': [ImportContactsRequest, ImportContactsResponse];
+  /**
+   * Forget deletes the caller's imported address book and the contacts that were added from it. Contacts
+   * that the caller has since renamed with Save are kept. Withdrawing the "contacts" consent has the same
+   * effect.
+   */
+  'Contacts.Forget': [ForgetContactsRequest, ForgetContactsResponse];
+  /**
+   * ListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite
+   * friends" screen. Each has a coarse count of the other users who imported the same number. A user who is
+   * hidden from the caller is listed like an unregistered number.
+   */
+  'Contacts.ListInvitable': [ListInvitableRequest, ListInvitableResponse];
+  /**
+   * Rules returns how a user handles friend requests, and any questions that the sender must answer. Any
+   * user may call it, typically before SendRequest.
+   */
+  'Friends.Rules': [FriendRulesRequest, FriendRulesResponse];
+  /**
+   * SetRules sets how the caller handles friend requests. It replaces the previous rule and questions, and
+   * deletes the answers in pending requests. For users under 16, AT_ONCE and ANSWER fail with
+   * `friend_approval_required`.
+   */
+  'Friends.SetRules': [SetFriendRulesRequest, SetFriendRulesResponse];
+  /**
+   * SendRequest sends a friend request to a user. If that user has already sent one to the caller, it
+   * accepts their request instead. It does nothing if the two are friends or the caller's request is still
+   * pending.
+   *
+   * It fails with `friend_requests_disabled` if the user accepts no requests, with
+   * `friend_answers_required` if the number of answers is wrong, and with `too_many_friend_requests` after
+   * `max_friend_requests` in 24 hours.
+   */
+  'Friends.SendRequest': [SendFriendRequest, SendFriendResponse];
+  /**
+   * Accept accepts a friend request sent to the caller. It fails with `request_not_found` if the request
+   * was canceled or has expired, and with `too_many_friends` if the caller has reached `max_friends`.
+   */
+  'Friends.Accept': [AcceptFriendRequest, AcceptFriendResponse];
+  /**
+   * Decline declines a friend request without notifying the sender. New requests from the same sender are
+   * not delivered until the declined one would have expired.
+   */
+  'Friends.Decline': [DeclineFriendRequest, DeclineFriendResponse];
+  /** Withdraw cancels a friend request that the caller sent. It does nothing if there is no such request. */
+  'Friends.Withdraw': [WithdrawFriendRequest, WithdrawFriendResponse];
+  /** Remove ends a friendship for both users. It does nothing if they are not friends. */
+  'Friends.Remove': [RemoveFriendRequest, RemoveFriendResponse];
+  /**
+   * Tag replaces a friend's star and tags. They are visible only to the caller, and are deleted when the
+   * friendship ends. To give a friend a nickname, use Contacts.Save.
+   */
+  'Friends.Tag': [TagFriendRequest, TagFriendResponse];
+  /** List returns a page of the caller's friends. */
+  'Friends.List': [ListFriendsRequest, ListFriendsResponse];
+  /** Requests returns a page of the caller's pending friend requests, both received and sent. */
+  'Friends.Requests': [ListFriendRequestsRequest, ListFriendRequestsResponse];
+  /**
+   * Add makes two users friends without a request. It requires a server key, and ignores the users' friend
+   * rules and request limits. It fails with `too_many_friends` if either has reached `max_friends`, and with
+   * `friendship_not_allowed` if one has blocked the other, or if only one is a minor.
+   */
+  'Friends.Add': [AddFriendRequest, AddFriendResponse];
+  /** Check returns one user's side of a friendship, including what would make Add fail. It requires a server key. */
+  'Friends.Check': [CheckFriendRequest, CheckFriendResponse];
+  /**
+   * SetStatus sets the status text that is shown with the caller's presence, and sends StatusChanged to
+   * the caller's devices. It fails with `status_too_long` beyond `max_status_chars`.
+   */
+  'Presence.SetStatus': [SetStatusRequest, SetStatusResponse];
+  /** Get returns the caller's privacy setting for every action. */
+  'Privacy.Get': [GetPrivacyRequest, GetPrivacyResponse];
+  /**
+   * Set sets the audience for an action, and keeps its exceptions. For users under 16, an audience wider
+   * than CONTACTS fails with `audience_restricted_for_minors`.
+   */
+  'Privacy.Set': [SetPrivacyRequest, SetPrivacyResponse];
+  /**
+   * SetException allows or denies an action for specific users regardless of its audience, or removes such
+   * exceptions. One call atomically changes up to `max_privacy_changes` users. It fails with
+   * `too_many_privacy_exceptions` if the action would exceed `max_privacy_exceptions`.
+   */
+  'Privacy.SetException': [SetPrivacyExceptionRequest, SetPrivacyExceptionResponse];
+  /** Exceptions returns a page of the caller's exceptions for an action. */
+  'Privacy.Exceptions': [PrivacyExceptionsRequest, PrivacyExceptionsResponse];
+  /**
+   * Explain returns which actions the caller's settings allow for a user or audience, and the rule behind
+   * each decision.
+   */
+  'Privacy.Explain': [ExplainPrivacyRequest, ExplainPrivacyResponse];
+  /**
+   * Block blocks a user without notifying them, and ends any friendship with them. Existing messages stay
+   * readable for both users, but if the blocked user edits a message, its content is hidden from the
+   * caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached
+   * `max_blocked`.
+   */
+  'Privacy.Block': [BlockRequest, BlockResponse];
+  /**
+   * Unblock unblocks a user. It is idempotent, and fails with `too_many_unblocks` after `max_blocked`
+   * unblocks in a day.
+   */
+  'Privacy.Unblock': [UnblockRequest, UnblockResponse];
+  /** Blocked returns a page of the users that the caller has blocked. */
+  'Privacy.Blocked': [ListBlockedRequest, ListBlockedResponse];
+  /**
+   * Change updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a
+   * first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
+   */
+  'Profiles.Change': [ChangeProfileRequest, ChangeProfileResponse];
+  /**
+   * ClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive.
+   * Unless `relaxed_usernames` is set, they have 5 to 32 letters, digits and underscores, and start with a
+   * letter. It fails with `username_taken` if another user or a public chat has the username.
+   */
+  'Profiles.ClaimName': [ClaimNameRequest, ClaimNameResponse];
+  /**
+   * DropName removes the caller's username. The username stays reserved for the caller for 30 minutes,
+   * after which anyone can claim it.
+   */
+  'Profiles.DropName': [DropNameRequest, DropNameResponse];
+  /**
+   * Find returns the ID of the user or public chat with a username. Any user may call it. It fails with
+   * `username_not_found` if the username is unused, or if it belongs to a minor and the caller is an adult
+   * stranger.
+   */
+  'Profiles.Find': [FindNameRequest, FindNameResponse];
 }
 
 /** Read-only methods. All other methods are commands, which accept a request_id. */
@@ -2230,92 +2230,38 @@ export type Query =
   | 'Messages.Limits'
   | 'Messages.History'
   | 'Messages.Export'
-  | 'Accessories.List'
-  | 'Accounts.GetExport'
-  | 'Accounts.DeletionPolicy'
-  | 'Accounts.Get'
-  | 'Ages.Get'
-  | 'Ages.Review'
-  | 'Albums.List'
-  | 'Albums.Get'
-  | 'Albums.Items'
-  | 'Premium.Get'
-  | 'Apps.List'
-  | 'Apps.Get'
-  | 'Apps.Usage'
-  | 'Apps.Callbacks'
   | 'Assistants.List'
   | 'Assistants.OpenAnswers'
   | 'Assistants.Text'
   | 'Assistants.Receipt'
   | 'Assistants.Grants'
   | 'Assistants.Usage'
-  | 'Staff.Roles'
-  | 'Staff.List'
-  | 'Audit.List'
-  | 'Audit.Mine'
-  | 'Audit.Checkpoint'
-  | 'ServiceMessages.Get'
-  | 'ServiceMessages.List'
-  | 'ServiceMessages.GetSettings'
-  | 'ServiceMessages.SecurityNotices'
-  | 'DataRights.GetRestriction'
-  | 'Users.List'
-  | 'Users.Get'
   | 'Polls.List'
   | 'Polls.Voters'
   | 'Bots.List'
   | 'Bots.Get'
   | 'Bots.Menu'
   | 'Bots.Disclosed'
-  | 'Favourites.List'
-  | 'Browsing.List'
-  | 'Calls.Get'
-  | 'Calls.ListIncoming'
-  | 'Cases.Get'
-  | 'Cases.Mine'
-  | 'Cases.List'
-  | 'Catchup.Missed'
-  | 'Catchup.Overview'
+  | 'Inline.List'
+  | 'Translations.Capabilities'
+  | 'Processors.List'
+  | 'Payments.Form'
+  | 'Payments.GetOrder'
+  | 'Payments.Saved'
+  | 'Payments.GetProvider'
+  | 'Premium.Get'
+  | 'Sponsored.GetTopic'
   | 'Channels.Views'
-  | 'Comments.List'
-  | 'Consents.List'
-  | 'Consents.History'
-  | 'Contacts.List'
-  | 'Contacts.ListInvitable'
-  | 'Devices.List'
-  | 'Devices.Requirements'
   | 'People.Get'
   | 'People.Preview'
   | 'Receipts.Readers'
   | 'Receipts.Sharing'
   | 'Dialogs.List'
   | 'Dialogs.Sync'
-  | 'MemberDirectory.Search'
   | 'PersonalLinks.Get'
   | 'PersonalLinks.Resolve'
   | 'InvitePreviews.Get'
-  | 'Notices.List'
-  | 'Notices.ListPeople'
-  | 'Meetups.Get'
-  | 'Meetups.List'
-  | 'Meetups.Mine'
-  | 'Meetups.Attendees'
-  | 'Meetups.Download'
-  | 'Calendars.List'
-  | 'Discovery.GetPage'
-  | 'Encounters.List'
-  | 'Encryption.Roster'
-  | 'Encryption.Verify'
-  | 'Feed.List'
-  | 'Files.List'
-  | 'Files.Shared'
-  | 'Files.Openable'
   | 'Folders.List'
-  | 'Friends.Rules'
-  | 'Friends.List'
-  | 'Friends.Requests'
-  | 'Friends.Check'
   | 'Groups.List'
   | 'Groups.Get'
   | 'Groups.Members'
@@ -2329,13 +2275,66 @@ export type Query =
   | 'Groups.OwnRequests'
   | 'Groups.Links'
   | 'Groups.AdminLog'
-  | 'Guardians.Show'
-  | 'Guardians.List'
-  | 'Inline.List'
+  | 'Rooms.List'
+  | 'Rooms.Get'
+  | 'Rooms.Own'
+  | 'Rooms.People'
+  | 'Rooms.Statuses'
+  | 'Rooms.Attributes'
+  | 'Albums.List'
+  | 'Albums.Get'
+  | 'Albums.Items'
+  | 'Favourites.List'
+  | 'Browsing.List'
+  | 'Comments.List'
+  | 'Notices.List'
+  | 'Notices.ListPeople'
+  | 'Meetups.Get'
+  | 'Meetups.List'
+  | 'Meetups.Mine'
+  | 'Meetups.Attendees'
+  | 'Meetups.Download'
+  | 'Calendars.List'
+  | 'Discovery.GetPage'
+  | 'Feed.List'
+  | 'Pages.Get'
+  | 'Pages.Requests'
+  | 'Pages.Followers'
+  | 'Pages.Followed'
+  | 'Posts.List'
+  | 'Posts.OfPerson'
+  | 'Posts.Get'
+  | 'Posts.Audience'
+  | 'Tribes.Get'
+  | 'Tribes.List'
+  | 'Tribes.MembershipLog'
+  | 'Tribes.Groups'
+  | 'Encryption.Roster'
+  | 'Encryption.Verify'
   | 'Keys.Status'
   | 'Keys.Get'
   | 'Mailbox.Read'
   | 'Mailbox.Pass'
+  | 'Vault.Get'
+  | 'Vault.List'
+  | 'Accounts.GetExport'
+  | 'Accounts.DeletionPolicy'
+  | 'Accounts.Get'
+  | 'Ages.Get'
+  | 'Ages.Review'
+  | 'Consents.List'
+  | 'Consents.History'
+  | 'Devices.List'
+  | 'Devices.Requirements'
+  | 'Guardians.Show'
+  | 'Guardians.List'
+  | 'SignIn.Methods'
+  | 'Credentials.List'
+  | 'Credentials.ShowLink'
+  | 'Credentials.Log'
+  | 'Terms.Get'
+  | 'Accessories.List'
+  | 'Encounters.List'
   | 'Live.List'
   | 'Live.Own'
   | 'Interests.Get'
@@ -2343,64 +2342,65 @@ export type Query =
   | 'Nearby.Find'
   | 'Nearby.Recheck'
   | 'Nearby.GetFilters'
-  | 'Pages.Get'
-  | 'Pages.Requests'
-  | 'Pages.Followers'
-  | 'Pages.Followed'
-  | 'Payments.Form'
-  | 'Payments.GetOrder'
-  | 'Payments.Saved'
-  | 'Payments.GetProvider'
-  | 'Pins.List'
   | 'Places.Get'
   | 'Places.Around'
   | 'Places.Own'
-  | 'Posts.List'
-  | 'Posts.OfPerson'
-  | 'Posts.Get'
-  | 'Posts.Audience'
+  | 'Calls.Get'
+  | 'Calls.ListIncoming'
+  | 'Catchup.Missed'
+  | 'Catchup.Overview'
+  | 'Files.List'
+  | 'Files.Shared'
+  | 'Files.Openable'
+  | 'Pins.List'
   | 'Previews.Settings'
-  | 'Privacy.Get'
-  | 'Privacy.Exceptions'
-  | 'Privacy.Explain'
-  | 'Privacy.Blocked'
-  | 'Profiles.Find'
   | 'Push.Get'
   | 'Push.GetNotifyAll'
   | 'Reactions.List'
   | 'Reactions.Actors'
   | 'Reminders.List'
-  | 'Rooms.List'
-  | 'Rooms.Get'
-  | 'Rooms.Own'
-  | 'Rooms.People'
-  | 'Rooms.Statuses'
-  | 'Rooms.Attributes'
-  | 'Sanctions.List'
-  | 'Sanctions.History'
   | 'Search.Messages'
   | 'Search.Within'
   | 'Search.Names'
   | 'Search.Members'
   | 'Search.Frequent'
-  | 'SignIn.Methods'
-  | 'Credentials.List'
-  | 'Credentials.ShowLink'
-  | 'Credentials.Log'
-  | 'Sponsored.GetTopic'
   | 'Stickers.List'
   | 'Stickers.GetPack'
-  | 'Terms.Get'
   | 'Timers.AutoDelete'
   | 'Timers.Scheduled'
-  | 'Translations.Capabilities'
-  | 'Processors.List'
-  | 'Tribes.Get'
-  | 'Tribes.List'
-  | 'Tribes.MembershipLog'
-  | 'Tribes.Groups'
-  | 'Vault.Get'
-  | 'Vault.List';
+  | 'Staff.Roles'
+  | 'Staff.List'
+  | 'Audit.List'
+  | 'Audit.Mine'
+  | 'Audit.Checkpoint'
+  | 'ServiceMessages.Get'
+  | 'ServiceMessages.List'
+  | 'ServiceMessages.GetSettings'
+  | 'ServiceMessages.SecurityNotices'
+  | 'DataRights.GetRestriction'
+  | 'Cases.Get'
+  | 'Cases.Mine'
+  | 'Cases.List'
+  | 'Sanctions.List'
+  | 'Sanctions.History'
+  | 'Apps.List'
+  | 'Apps.Get'
+  | 'Apps.Usage'
+  | 'Apps.Callbacks'
+  | 'Users.List'
+  | 'Users.Get'
+  | 'MemberDirectory.Search'
+  | 'Contacts.List'
+  | 'Contacts.ListInvitable'
+  | 'Friends.Rules'
+  | 'Friends.List'
+  | 'Friends.Requests'
+  | 'Friends.Check'
+  | 'Privacy.Get'
+  | 'Privacy.Exceptions'
+  | 'Privacy.Explain'
+  | 'Privacy.Blocked'
+  | 'Profiles.Find';
 export type Command = Exclude<keyof Methods, Query>;
 
 /** The body of each type of event. */
@@ -2414,33 +2414,10 @@ export interface Events {
   MessageEdited: MessageEdited;
   MessageRevoked: MessageRevoked;
   MessagesExpired: MessagesExpired;
-  AccessoriesChanged: AccessoriesChanged;
-  ExportRequested: ExportRequested;
-  ExportStopped: ExportStopped;
-  ExportDownloaded: ExportDownloaded;
-  AccountErased: AccountErased;
-  AccountIdle: AccountIdle;
-  AgeChanged: AgeChanged;
-  AlbumChanged: AlbumChanged;
-  PremiumChanged: PremiumChanged;
-  PremiumRefreshDue: PremiumRefreshDue;
-  PremiumDeletionDue: PremiumDeletionDue;
-  AppsRefreshDue: AppsRefreshDue;
-  AppDeletionDue: AppDeletionDue;
   AnswerPending: AnswerPending;
   AnswerChunk: AnswerChunk;
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
-  StaffRolesChanged: StaffRolesChanged;
-  StaffAlerted: StaffAlerted;
-  AuditCheckpointSigned: AuditCheckpointSigned;
-  IncidentPublished: IncidentPublished;
-  ServiceSettingsChanged: ServiceSettingsChanged;
-  SecurityEmailDue: SecurityEmailDue;
-  DataCopyRequested: DataCopyRequested;
-  ProcessingRestrictionChanged: ProcessingRestrictionChanged;
-  CaseQueued: CaseQueued;
-  CaseDeadlineAlert: CaseDeadlineAlert;
   BotDraftChanged: BotDraftChanged;
   PollVoted: PollVoted;
   PollClosed: PollClosed;
@@ -2451,26 +2428,16 @@ export interface Events {
   BotPollStarted: BotPollStarted;
   BotWebhookChanged: BotWebhookChanged;
   BotPaymentUpdateConfirmed: BotPaymentUpdateConfirmed;
-  FavouritesChanged: FavouritesChanged;
-  CallChanged: CallChanged;
-  CallSignaled: CallSignaled;
-  CallStarted: CallStarted;
-  CallRingingStopped: CallRingingStopped;
-  CaseUpdated: CaseUpdated;
+  InlineQueryStarted: InlineQueryStarted;
+  InlineQueryAnswered: InlineQueryAnswered;
+  PaymentJobDue: PaymentJobDue;
+  PremiumChanged: PremiumChanged;
+  PremiumRefreshDue: PremiumRefreshDue;
+  PremiumDeletionDue: PremiumDeletionDue;
   ChannelCreated: ChannelCreated;
   SubscriberLeft: SubscriberLeft;
   AdminsChanged: AdminsChanged;
   ChannelChanged: ChannelChanged;
-  ThreadOpened: ThreadOpened;
-  Commented: Commented;
-  ConsentGiven: ConsentGiven;
-  ConsentWithdrawn: ConsentWithdrawn;
-  ContactChanged: ContactChanged;
-  UserCreated: UserCreated;
-  DeviceAdded: DeviceAdded;
-  DeviceForgotten: DeviceForgotten;
-  DeviceSignedOut: DeviceSignedOut;
-  UserRestricted: UserRestricted;
   MarkChanged: MarkChanged;
   ReadMoved: ReadMoved;
   DeliveredMoved: DeliveredMoved;
@@ -2481,19 +2448,7 @@ export interface Events {
   DialogChanged: DialogChanged;
   Mentioned: Mentioned;
   DirectOpened: DirectOpened;
-  PersonNoticesChanged: PersonNoticesChanged;
-  ActivityChanged: ActivityChanged;
-  MeetupChanged: MeetupChanged;
-  AttendanceChanged: AttendanceChanged;
-  CalendarsChanged: CalendarsChanged;
-  EncountersChanged: EncountersChanged;
-  RosterChanged: RosterChanged;
-  FileQuarantined: FileQuarantined;
-  ObjectDiscarded: ObjectDiscarded;
   FoldersChanged: FoldersChanged;
-  FriendChanged: FriendChanged;
-  FriendRulesChanged: FriendRulesChanged;
-  FriendTagged: FriendTagged;
   CustomRolesChanged: CustomRolesChanged;
   OwnRightsChanged: OwnRightsChanged;
   JoinRequestsChanged: JoinRequestsChanged;
@@ -2509,32 +2464,70 @@ export interface Events {
   MembersJoined: MembersJoined;
   InvitationReceived: InvitationReceived;
   InvitationEnded: InvitationEnded;
-  GuardianChanged: GuardianChanged;
-  WardsChanged: WardsChanged;
-  InlineQueryStarted: InlineQueryStarted;
-  InlineQueryAnswered: InlineQueryAnswered;
+  ProtectionChanged: ProtectionChanged;
+  RoomMessage: RoomMessage;
+  RoomOccupancy: RoomOccupancy;
+  RoomChanged: RoomChanged;
+  RoomAttributeSet: RoomAttributeSet;
+  RoomStatusChanged: RoomStatusChanged;
+  AlbumChanged: AlbumChanged;
+  FavouritesChanged: FavouritesChanged;
+  ThreadOpened: ThreadOpened;
+  Commented: Commented;
+  PersonNoticesChanged: PersonNoticesChanged;
+  ActivityChanged: ActivityChanged;
+  MeetupChanged: MeetupChanged;
+  AttendanceChanged: AttendanceChanged;
+  CalendarsChanged: CalendarsChanged;
+  PageOpened: PageOpened;
+  FollowersChanged: FollowersChanged;
+  PostChanged: PostChanged;
+  TribeFounded: TribeFounded;
+  TribeChanged: TribeChanged;
+  TribeDissolving: TribeDissolving;
+  TribeRestored: TribeRestored;
+  TribeGroupsChanged: TribeGroupsChanged;
+  GroupDetached: GroupDetached;
+  RosterChanged: RosterChanged;
   KeysChanged: KeysChanged;
   MailboxChanged: MailboxChanged;
+  VaultChanged: VaultChanged;
+  ExportRequested: ExportRequested;
+  ExportStopped: ExportStopped;
+  ExportDownloaded: ExportDownloaded;
+  AccountErased: AccountErased;
+  AccountIdle: AccountIdle;
+  AgeChanged: AgeChanged;
+  ConsentGiven: ConsentGiven;
+  ConsentWithdrawn: ConsentWithdrawn;
+  UserCreated: UserCreated;
+  DeviceAdded: DeviceAdded;
+  DeviceForgotten: DeviceForgotten;
+  DeviceSignedOut: DeviceSignedOut;
+  UserRestricted: UserRestricted;
+  GuardianChanged: GuardianChanged;
+  WardsChanged: WardsChanged;
+  CredentialsChanged: CredentialsChanged;
+  SignedIn: SignedIn;
+  TermsAccepted: TermsAccepted;
+  AccessoriesChanged: AccessoriesChanged;
+  EncountersChanged: EncountersChanged;
   LiveMoved: LiveMoved;
   CameNear: CameNear;
   LiveEnded: LiveEnded;
   OwnLiveChanged: OwnLiveChanged;
-  ProtectionChanged: ProtectionChanged;
   InterestsChanged: InterestsChanged;
   NearbyChanged: NearbyChanged;
   NearbyFiltersChanged: NearbyFiltersChanged;
-  PageOpened: PageOpened;
-  FollowersChanged: FollowersChanged;
-  PaymentJobDue: PaymentJobDue;
+  PlaceChanged: PlaceChanged;
+  CallChanged: CallChanged;
+  CallSignaled: CallSignaled;
+  CallStarted: CallStarted;
+  CallRingingStopped: CallRingingStopped;
+  FileQuarantined: FileQuarantined;
+  ObjectDiscarded: ObjectDiscarded;
   Pinned: Pinned;
   Unpinned: Unpinned;
-  PlaceChanged: PlaceChanged;
-  PostChanged: PostChanged;
-  StatusChanged: StatusChanged;
-  PrivacyChanged: PrivacyChanged;
-  PersonBlocked: PersonBlocked;
-  PersonUnblocked: PersonUnblocked;
-  ProfileChanged: ProfileChanged;
   PushChanged: PushChanged;
   PushRegistered: PushRegistered;
   PushDue: PushDue;
@@ -2543,29 +2536,36 @@ export interface Events {
   ReactionCountsChanged: ReactionCountsChanged;
   RemindersChanged: RemindersChanged;
   ReminderDue: ReminderDue;
+  StickersChanged: StickersChanged;
+  AutoDeleteChanged: AutoDeleteChanged;
+  ScheduledChanged: ScheduledChanged;
+  Typed: Typed;
+  StaffRolesChanged: StaffRolesChanged;
+  StaffAlerted: StaffAlerted;
+  AuditCheckpointSigned: AuditCheckpointSigned;
+  IncidentPublished: IncidentPublished;
+  ServiceSettingsChanged: ServiceSettingsChanged;
+  SecurityEmailDue: SecurityEmailDue;
+  DataCopyRequested: DataCopyRequested;
+  ProcessingRestrictionChanged: ProcessingRestrictionChanged;
+  CaseQueued: CaseQueued;
+  CaseDeadlineAlert: CaseDeadlineAlert;
+  CaseUpdated: CaseUpdated;
   ReportsChanged: ReportsChanged;
-  RoomMessage: RoomMessage;
-  RoomOccupancy: RoomOccupancy;
-  RoomChanged: RoomChanged;
-  RoomAttributeSet: RoomAttributeSet;
-  RoomStatusChanged: RoomStatusChanged;
   SanctionImposed: SanctionImposed;
   SanctionLifted: SanctionLifted;
   AccountLimitChanged: AccountLimitChanged;
-  CredentialsChanged: CredentialsChanged;
-  SignedIn: SignedIn;
-  StickersChanged: StickersChanged;
-  TermsAccepted: TermsAccepted;
-  AutoDeleteChanged: AutoDeleteChanged;
-  ScheduledChanged: ScheduledChanged;
-  TribeFounded: TribeFounded;
-  TribeChanged: TribeChanged;
-  TribeDissolving: TribeDissolving;
-  TribeRestored: TribeRestored;
-  TribeGroupsChanged: TribeGroupsChanged;
-  GroupDetached: GroupDetached;
-  Typed: Typed;
-  VaultChanged: VaultChanged;
+  AppsRefreshDue: AppsRefreshDue;
+  AppDeletionDue: AppDeletionDue;
+  ContactChanged: ContactChanged;
+  FriendChanged: FriendChanged;
+  FriendRulesChanged: FriendRulesChanged;
+  FriendTagged: FriendTagged;
+  StatusChanged: StatusChanged;
+  PrivacyChanged: PrivacyChanged;
+  PersonBlocked: PersonBlocked;
+  PersonUnblocked: PersonUnblocked;
+  ProfileChanged: ProfileChanged;
 }
 
 /** Signals are pushed and never stored. They may be lost. */
@@ -2578,32 +2578,32 @@ export type Signal =
   | 'BotPollStarted'
   | 'BotWebhookChanged'
   | 'BotPaymentUpdateConfirmed'
-  | 'CallChanged'
-  | 'CallSignaled'
-  | 'Commented'
-  | 'ReadMoved'
-  | 'DeliveredMoved'
-  | 'AttendanceChanged'
-  | 'EncountersChanged'
-  | 'RosterChanged'
-  | 'OwnRightsChanged'
-  | 'JoinRequestsChanged'
   | 'InlineQueryStarted'
   | 'InlineQueryAnswered'
-  | 'MailboxChanged'
-  | 'LiveMoved'
-  | 'CameNear'
-  | 'LiveEnded'
-  | 'ReactionCountsChanged'
-  | 'ReportsChanged'
+  | 'ReadMoved'
+  | 'DeliveredMoved'
+  | 'OwnRightsChanged'
+  | 'JoinRequestsChanged'
   | 'RoomMessage'
   | 'RoomOccupancy'
   | 'RoomChanged'
   | 'RoomAttributeSet'
   | 'RoomStatusChanged'
-  | 'ScheduledChanged'
+  | 'Commented'
+  | 'AttendanceChanged'
   | 'TribeGroupsChanged'
-  | 'Typed';
+  | 'RosterChanged'
+  | 'MailboxChanged'
+  | 'EncountersChanged'
+  | 'LiveMoved'
+  | 'CameNear'
+  | 'LiveEnded'
+  | 'CallChanged'
+  | 'CallSignaled'
+  | 'ReactionCountsChanged'
+  | 'ScheduledChanged'
+  | 'Typed'
+  | 'ReportsChanged';
 
 export interface Stored {
   /** Sequence number in the log. Seqs start at 1, are consecutive, and are never reused. */
@@ -3787,801 +3787,6 @@ export interface Quote {
   post?: number;
 }
 
-export interface PairAccessoryRequest {
-  /**
-   * A hash of the accessory's certificate or serial number, 16 to 64 bytes long. The minimum length rules
-   * out raw Bluetooth addresses, which could be used for tracking.
-   */
-  fingerprint?: string;
-  /** The display name: a single line of 1 to 40 characters. */
-  name?: string;
-}
-
-export interface PairAccessoryResponse {
-  id?: number;
-}
-
-export interface RenameAccessoryRequest {
-  request_id?: string;
-  id?: number;
-  name?: string;
-}
-
-export type RenameAccessoryResponse = Record<string, never>;
-
-export interface UnpairAccessoryRequest {
-  request_id?: string;
-  id?: number;
-}
-
-export type UnpairAccessoryResponse = Record<string, never>;
-
-export type ListAccessoriesRequest = Record<string, never>;
-
-export interface ListAccessoriesResponse {
-  /** Oldest first. */
-  accessories?: Accessory[];
-  /** Newest first. */
-  log?: AccessoryEntry[];
-}
-
-/**
- * AccessoriesChanged is sent to the user's devices when an accessory is paired, renamed or unpaired. Call
- * Accessories.List to get the new state.
- */
-export type AccessoriesChanged = Record<string, never>;
-
-/** An Accessory is Bluetooth hardware that is paired with the user's phone. */
-export interface Accessory {
-  id?: number;
-  fingerprint?: string;
-  name?: string;
-  /** When it was paired, in Unix milliseconds. */
-  at?: number;
-}
-
-export type AccessoryEntryWhat =
-  | 'WHAT_UNSPECIFIED'
-  | 'PAIRED'
-  | 'RENAMED'
-  | 'UNPAIRED';
-
-/** An AccessoryEntry records one change to an accessory. */
-export interface AccessoryEntry {
-  what?: AccessoryEntryWhat;
-  /** The accessory's name after the change. */
-  name?: string;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-export interface ExportRequest {
-  request_id?: string;
-}
-
-export interface ExportResponse {
-  times?: ExportTimes;
-}
-
-export type GetExportRequest = Record<string, never>;
-
-export interface GetExportResponse {
-  /** Absent if no export is pending or available. */
-  times?: ExportTimes;
-  /** When the next export can be requested, in Unix milliseconds. Zero means now. */
-  next_allowed_at?: number;
-  /**
-   * When the server's operator last exported the caller's data, in Unix milliseconds. Zero if there was no
-   * recent export.
-   */
-  operator_at?: number;
-}
-
-/** ExportTimes is the period in which an export can be downloaded, in Unix milliseconds. */
-export interface ExportTimes {
-  from?: number;
-  until?: number;
-  /** The device that requested the export. Empty if staff granted it in a rights request. */
-  device_id?: string;
-}
-
-export interface StopExportRequest {
-  request_id?: string;
-}
-
-export type StopExportResponse = Record<string, never>;
-
-/**
- * ExportRequested is sent to a user's devices when one of them requests a data export. The other devices
- * should show an alert that offers to cancel the export (StopExport) and sign out the requesting device.
- */
-export interface ExportRequested {
-  times?: ExportTimes;
-}
-
-/** ExportStopped is sent to a user's devices when their data export is canceled. */
-export interface ExportStopped {
-  /** The device that canceled the export. */
-  device_id?: string;
-}
-
-/** ExportDownloaded is sent to a user's devices when a download of their data export starts. */
-export interface ExportDownloaded {
-  /** The downloading device. Empty if the operator is downloading. */
-  device_id?: string;
-}
-
-export interface DeleteAccountRequest {
-  request_id?: string;
-  /** Must be the caller's own user ID, to confirm the deletion. */
-  user_id?: string;
-}
-
-export interface DeleteAccountResponse {
-  /** When the account will be erased, in Unix milliseconds. Zero if erased immediately. */
-  erased_at?: number;
-}
-
-export type DeletionPolicyRequest = Record<string, never>;
-
-export interface DeletionPolicyResponse {
-  /** True if the caller's messages are deleted for everyone; false if they are anonymized. */
-  messages?: boolean;
-  /** The grace period in which CancelDelete can restore the account. */
-  seconds?: number;
-}
-
-export interface CancelAccountDeletionRequest {
-  request_id?: string;
-}
-
-export type CancelAccountDeletionResponse = Record<string, never>;
-
-export type GetAccountRequest = Record<string, never>;
-
-export interface GetAccountResponse {
-  /** Unix milliseconds. */
-  created_at?: number;
-  /** The number of inactive days after which the account is deleted. Zero means never. */
-  idle_days?: number;
-  /** The server's default for `idle_days`. */
-  default_idle_days?: number;
-}
-
-export interface SetIdleDaysRequest {
-  request_id?: string;
-  /** From 30 to 730, or zero for the server's default. */
-  days?: number;
-}
-
-export type SetIdleDaysResponse = Record<string, never>;
-
-/**
- * AccountErased is sent when an account is deleted by its owner, by the operator or for inactivity. It is
- * the user's last event, and all their devices are signed out.
- */
-export type AccountErased = Record<string, never>;
-
-/**
- * AccountIdle warns a user that their inactive account will be deleted unless they use it. It is sent 30, 7 and 1
- * days before the deletion. If the inactivity limit is under 60 days, the first warning comes halfway through it.
- */
-export interface AccountIdle {
-  /** When the account will be deleted, in Unix milliseconds. */
-  erased_at?: number;
-}
-
-/** An AgeBand is an age range. The server stores it instead of the birth date. */
-export type AgeBand =
-  | 'AGE_UNKNOWN'
-  | 'UNDER_14'
-  | 'FROM_14_TO_15'
-  | 'FROM_16_TO_17'
-  | 'ADULT';
-
-export interface DeclareAgeRequest {
-  request_id?: string;
-  /** In the form YYYY-MM-DD. */
-  birth_date?: string;
-  /**
-   * The ISO 3166 code of the user's country of residence, such as "DE". Required if Get returns
-   * `country_asked`. It is not stored.
-   */
-  country?: string;
-}
-
-export interface DeclareAgeResponse {
-  /** AGE_UNKNOWN if the user is too young for this server. */
-  band?: AgeBand;
-  /**
-   * If the user is too young, the end of their lockout in Unix milliseconds; otherwise zero. Until then,
-   * no other birth date is accepted from this user or device.
-   */
-  refused_until?: number;
-}
-
-export type GetAgeRequest = Record<string, never>;
-
-export interface GetAgeResponse {
-  /** True if the tenant asks for ages. Otherwise Declare fails. */
-  asked?: boolean;
-  band?: AgeBand;
-  /** As in DeclareAgeResponse. */
-  refused_until?: number;
-  /** True if Declare requires a country. */
-  country_asked?: boolean;
-  /** True if the tenant requires guardians for users below a certain age. */
-  guardians?: boolean;
-}
-
-export interface ReportAgeRequest {
-  request_id?: string;
-  user_id?: string;
-  /** Why the caller believes the age is false. Visible only to staff. */
-  reason?: string;
-}
-
-export type ReportAgeResponse = Record<string, never>;
-
-export interface ReviewAgeRequest {
-  case_id: number;
-}
-
-export interface ReviewAgeResponse {
-  /** AGE_UNKNOWN if the user has entered no date, or was rejected as too young. */
-  band?: AgeBand;
-  /** The tenant's `min_age`, in years. */
-  min_age?: number;
-}
-
-export interface CorrectAgeRequest {
-  request_id?: string;
-  user_id: string;
-  /** As in DeclareAgeRequest. */
-  birth_date?: string;
-  /** As in DeclareAgeRequest. If empty, only `min_age` applies. */
-  country?: string;
-  /**
-   * Confirms that the underage user's account should be erased. If the user is old enough, the call fails
-   * with `user_not_underage`.
-   */
-  erase?: boolean;
-}
-
-export interface CorrectAgeResponse {
-  /** AGE_UNKNOWN if the user is too young and is being erased. */
-  band?: AgeBand;
-}
-
-/**
- * AgeChanged is sent to a user's devices when their age band is declared, is corrected, or changes as they
- * get older.
- */
-export interface AgeChanged {
-  band?: AgeBand;
-  /** True if stricter rules now apply, so relationships that violate them are ended. */
-  rechecked?: boolean;
-}
-
-/** An AlbumView is an album as the caller sees it. */
-export interface AlbumView {
-  /** The seq of the album's post. */
-  seq?: number;
-  title?: string;
-  /** The creator's user ID. Empty if their account was erased. */
-  by?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  /** Whether other members can add items. */
-  shared?: boolean;
-  /** The seq of the related post. Zero if there is none or the caller cannot read it. */
-  about?: number;
-  /**
-   * The number of items, excluding items hidden by a removal request. It can include items that the caller
-   * cannot see for other reasons, such as a block.
-   */
-  items?: number;
-  /** Up to 6 items: the cover, then the newest items. */
-  preview?: AlbumItemView[];
-  /** Whether the caller can add items. */
-  may_add?: boolean;
-  /** The number of hidden items that the caller uploaded or moderates. */
-  pending_removal?: number;
-  /**
-   * Whether the album appears on the tribe's public web pages when those are enabled. Clients should warn
-   * users about this before they add items.
-   */
-  on_web?: boolean;
-}
-
-/** An AlbumItemView is an image or a video in an album. */
-export interface AlbumItemView {
-  id?: number;
-  item?: AlbumItem;
-  caption?: string;
-  /** The uploader's user ID. */
-  by?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  may_remove?: boolean;
-  /** Whether a removal request hides the item from everyone but its uploader and moderators. */
-  hidden?: boolean;
-}
-
-export interface CreateAlbumRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Up to 100 characters. */
-  title?: string;
-  /** Who can see the album. See SendRequest.readers. */
-  readers?: Readers;
-  /** Lets every member who can read the album add items. Available only in tribes. */
-  shared?: boolean;
-  /** Optional. The seq of a related post, such as a meetup. */
-  about?: number;
-}
-
-export interface CreateAlbumResponse {
-  /** The seq of the album's post. */
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-/** ChangeAlbumRequest changes only the fields that are set. */
-export interface ChangeAlbumRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  title?: string;
-  shared?: boolean;
-  /** The ID of the cover item. Zero uses the newest item. */
-  cover_id?: number;
-}
-
-export type ChangeAlbumResponse = Record<string, never>;
-
-export interface ListAlbumsRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is 12. */
-  limit?: number;
-  /** If set, returns only albums related to the post with this seq. */
-  about?: number;
-}
-
-/**
- * ListAlbumsResponse is a page of albums. A page can be short or empty; keep paging until `cursor` is
- * empty.
- */
-export interface ListAlbumsResponse {
-  albums?: AlbumView[];
-  cursor?: string;
-}
-
-export interface GetAlbumRequest {
-  conversation_id: number;
-  seq?: number;
-}
-
-export interface GetAlbumResponse {
-  album?: AlbumView;
-}
-
-export interface AlbumItemsRequest {
-  conversation_id: number;
-  seq?: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is 60. */
-  limit?: number;
-  /** Returns only hidden items that the caller uploaded or moderates. */
-  pending_removal?: boolean;
-}
-
-/**
- * AlbumItemsResponse is a page of items. A page can be short or empty; keep paging until `cursor` is
- * empty.
- */
-export interface AlbumItemsResponse {
-  items?: AlbumItemView[];
-  cursor?: string;
-}
-
-export interface AddToAlbumRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  /** 1 to 10 items, each with an optional caption of up to 300 characters. */
-  items?: AlbumItem[];
-}
-
-export interface AddToAlbumResponse {
-  item_ids?: number[];
-}
-
-export interface CaptionAlbumItemRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  item_id?: number;
-  caption?: string;
-}
-
-export type CaptionAlbumItemResponse = Record<string, never>;
-
-export interface RemoveAlbumItemRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  item_id?: number;
-}
-
-export type RemoveAlbumItemResponse = Record<string, never>;
-
-/** AlbumChanged is sent when an album or its items change. Clients should refetch the album. */
-export interface AlbumChanged {
-  /** The seq of the album's post. */
-  seq?: number;
-}
-
-export type GetPremiumRequest = Record<string, never>;
-
-export interface GetPremiumResponse {
-  /** Whether the tenant offers premium. If not, all other fields are empty. */
-  enabled?: boolean;
-  /** Whether the caller has premium. */
-  active?: boolean;
-  /** When premium ends or renews, in Unix milliseconds. Set only if it is active. */
-  until?: number;
-  state?: PremiumBillingState;
-  /** For new subscribers, in the currency's minor units. Zero if premium is not for sale. */
-  price?: number;
-  /** An ISO 4217 code. */
-  currency?: string;
-  /** "month" or "year". */
-  interval?: string;
-  limits?: PremiumLimit[];
-  /** Whether the caller would see sponsored messages without premium. */
-  removes_ads?: boolean;
-}
-
-/** A PremiumLimit is a limit that premium raises. */
-export interface PremiumLimit {
-  /** The policy key, such as "max_file_bytes". */
-  name?: string;
-  standard?: number;
-  premium?: number;
-}
-
-export type SubscribePremiumRequest = Record<string, never>;
-
-export interface SubscribePremiumResponse {
-  url?: string;
-}
-
-export interface SetPremiumRenewalRequest {
-  renews?: boolean;
-}
-
-export type SetPremiumRenewalResponse = Record<string, never>;
-
-export type RefreshPremiumRequest = Record<string, never>;
-
-export type RefreshPremiumResponse = Record<string, never>;
-
-export interface GrantPremiumRequest {
-  request_id?: string;
-  user_id: string;
-  /** A future time in Unix milliseconds, or 0 to revoke the grant. */
-  until?: number;
-}
-
-export type GrantPremiumResponse = Record<string, never>;
-
-/**
- * PremiumChanged reports a change to the user's grant or subscription. Call Premium.Get for the new status.
- * No event is sent when `until` passes.
- */
-export type PremiumChanged = Record<string, never>;
-
-/** PremiumRefreshDue makes the server fetch the user's subscription. Clients can ignore it. */
-export type PremiumRefreshDue = Record<string, never>;
-
-/** PremiumDeletionDue makes the server process a PremiumDeletion. Clients never receive it. */
-export type PremiumDeletionDue = Record<string, never>;
-
-export type PremiumBillingState =
-  /** There is no subscription. */
-  | 'STATE_UNSPECIFIED'
-  | 'AWAITING_CHECKOUT'
-  | 'RENEWING'
-  /** Canceled. It can be resumed until the period ends. */
-  | 'NOT_RENEWING'
-  /** A payment failed, and the provider is retrying it. */
-  | 'PAST_DUE';
-
-export interface SetDeveloperRequest {
-  request_id?: string;
-  developer?: Developer;
-}
-
-export type SetDeveloperResponse = Record<string, never>;
-
-/**
- * AppsRefreshDue makes the server fetch the subscriptions of a developer's apps, and apply their plans.
- * Clients can ignore it.
- */
-export type AppsRefreshDue = Record<string, never>;
-
-/** AppDeletionDue makes the server delete an app's tenant. Clients never receive it. */
-export type AppDeletionDue = Record<string, never>;
-
-/** Developer holds a developer's contact details. They are not verified. */
-export interface Developer {
-  name?: string;
-  email?: string;
-  /** With a plus sign and the country code. */
-  phone?: string;
-  /** Optional. */
-  company?: string;
-}
-
-/** A TenantUsageDay is a tenant's usage on one UTC day. */
-export interface TenantUsageDay {
-  /** Such as "2026-12-31". */
-  date?: string;
-  messages?: number;
-  /** On all transports, excluding those rejected by a rate limit. */
-  requests?: number;
-  /** Written to the store or uploaded. */
-  bytes?: number;
-  peak_connections?: number;
-  /** The users who connected. */
-  active_users?: number;
-  /** The messages, requests and connections that a quota rejected. */
-  rejected?: number;
-}
-
-/** A TenantQuota is a tenant's current use of one quota. */
-export interface TenantQuota {
-  /**
-   * The policy key: "tenant_users", "tenant_groups", "tenant_file_bytes", "tenant_messages_per_day",
-   * "tenant_requests_per_minute" or "tenant_connections".
-   */
-  name?: string;
-  used?: number;
-  /** Zero means no limit. */
-  limit?: number;
-  /** At least 80% of the limit is used. */
-  warning?: boolean;
-}
-
-/** An AppItem describes an app to its developer. */
-export interface AppItem {
-  app?: string;
-  /** The same for all apps of a developer. The REST API is at /{org}/{app}. */
-  org?: string;
-  /** The tenant's name, for Kith's own API and SDKs. */
-  tenant?: string;
-  app_key?: string;
-  client_id?: string;
-  /** Unix milliseconds. */
-  created_at?: number;
-  /** The operator has suspended the app. */
-  suspended?: boolean;
-  /** When a suspended app will be deleted, in Unix milliseconds. */
-  delete_at?: number;
-  plan?: string;
-  billing?: PremiumBillingState;
-  /** When the subscription ends or renews, in Unix milliseconds. */
-  paid_until?: number;
-}
-
-/** An AppPlan is a plan that developers can choose. */
-export interface AppPlan {
-  name?: string;
-  title?: string;
-  /** In the currency's minor units. Zero for the default plan. */
-  price?: number;
-  /** An ISO 4217 code. */
-  currency?: string;
-  /** "month" or "year". */
-  interval?: string;
-  quotas?: TenantQuota[];
-}
-
-/** An AppSetting is a setting that developers can change. */
-export interface AppSetting {
-  /** Such as "policy.edit_window". */
-  key?: string;
-  /** Empty for the default. A secret reads as "(not shown)". */
-  value?: string;
-  /** Ignored in requests. */
-  default_value?: string;
-}
-
-/** An AppSecret describes a valid client secret. */
-export interface AppSecret {
-  /** Unix milliseconds. */
-  created_at?: number;
-  /** When it expires, in Unix milliseconds. Zero for the current secret. */
-  until?: number;
-}
-
-/** An AppCallback is a callback rule. */
-export interface AppCallback {
-  /** Ignored in requests. */
-  id?: string;
-  /** "pre" or "post". */
-  kind?: string;
-  url?: string;
-  /** For "pre". Defaults to 200. */
-  timeout_ms?: number;
-  /** For "pre": "accept" (the default) or "refuse". */
-  on_failure?: string;
-  /** For "post": also sends chat_offline events. */
-  offline?: boolean;
-}
-
-/** An AppDelivery is one attempt to deliver a callback. It has no message content. */
-export interface AppDelivery {
-  callback_id?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  /** "pre_send", "chat", "chat_offline" or "recall". */
-  kind?: string;
-  msg_id?: string;
-  /** The HTTP status, or 0 if there was no response. */
-  status?: number;
-  duration_ms?: number;
-  /** "delivered", "accepted", "refused", "rewritten" or "failed". */
-  outcome?: string;
-  /** Why the attempt failed, in English. */
-  error?: string;
-}
-
-export type ListAppsRequest = Record<string, never>;
-
-export interface ListAppsResponse {
-  /** Absent until Developers.Set. */
-  developer?: Developer;
-  /** Sorted by name. */
-  apps?: AppItem[];
-  /** Sorted by price. */
-  plans?: AppPlan[];
-  max_apps?: number;
-}
-
-export interface CreateAppRequest {
-  /** 1 to 24 lowercase letters, digits and hyphens. It cannot start with a hyphen. */
-  app?: string;
-}
-
-export interface CreateAppResponse {
-  app?: AppItem;
-  /** Returned only once. */
-  client_secret?: string;
-}
-
-export interface GetAppRequest {
-  app?: string;
-}
-
-export interface GetAppResponse {
-  app?: AppItem;
-  settings?: AppSetting[];
-  /** Newest first. */
-  secrets?: AppSecret[];
-}
-
-export interface SetAppRequest {
-  app?: string;
-  /** An empty value restores the default. */
-  settings?: AppSetting[];
-}
-
-export type SetAppResponse = Record<string, never>;
-
-export interface RotateAppSecretRequest {
-  app?: string;
-  /** How long earlier secrets stay valid. */
-  seconds?: number;
-}
-
-export interface RotateAppSecretResponse {
-  client_secret?: string;
-}
-
-export interface AppUsageRequest {
-  app?: string;
-}
-
-export interface AppUsageResponse {
-  users?: number;
-  groups?: number;
-  file_bytes?: number;
-  quotas?: TenantQuota[];
-  /** The last 30 days, oldest first. */
-  days?: TenantUsageDay[];
-}
-
-export interface AppLinkRequest {
-  app?: string;
-  user_id?: string;
-}
-
-export interface AppLinkResponse {
-  url?: string;
-}
-
-export interface DeleteAppRequest {
-  app?: string;
-}
-
-export type DeleteAppResponse = Record<string, never>;
-
-export interface AppCallbacksRequest {
-  app?: string;
-}
-
-export interface AppCallbacksResponse {
-  callbacks?: AppCallback[];
-  /** Newest first. */
-  deliveries?: AppDelivery[];
-  /** Post-send callbacks that await a retry. */
-  pending?: number;
-}
-
-export interface AddAppCallbackRequest {
-  app?: string;
-  callback?: AppCallback;
-}
-
-export interface AddAppCallbackResponse {
-  id?: string;
-  /** Returned only once. */
-  secret?: string;
-}
-
-export interface RemoveAppCallbackRequest {
-  app?: string;
-  id?: string;
-}
-
-export type RemoveAppCallbackResponse = Record<string, never>;
-
-export interface ReplayAppCallbacksRequest {
-  app?: string;
-}
-
-export type ReplayAppCallbacksResponse = Record<string, never>;
-
-export interface SubscribeAppRequest {
-  app?: string;
-  plan?: string;
-}
-
-export interface SubscribeAppResponse {
-  url?: string;
-}
-
-export interface SetAppRenewalRequest {
-  app?: string;
-  renews?: boolean;
-}
-
-export type SetAppRenewalResponse = Record<string, never>;
-
-export interface RefreshAppRequest {
-  app?: string;
-}
-
-export interface RefreshAppResponse {
-  app?: AppItem;
-}
-
 export type ListAssistantsRequest = Record<string, never>;
 
 export interface ListAssistantsResponse {
@@ -4885,6 +4090,7665 @@ export interface ListUsageResponse {
 export interface UseItem {
   use?: AssistantUse;
   texts?: UseTexts;
+}
+
+/**
+ * BotDraftChanged is sent to a user while a bot generates a message for their direct conversation. Show it
+ * for 30 seconds, or until the bot's next draft or message.
+ */
+export interface BotDraftChanged {
+  /** The whole text so far. If it is empty, show a placeholder such as "Thinking…". */
+  text?: Text;
+  /** The conversation's last seq. Ignore the draft if the bot has sent a later message. */
+  after_seq?: number;
+}
+
+export interface CreatePollRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Up to 300 characters. */
+  question?: string;
+  /** 1 to 12 options of up to 100 characters each. */
+  options?: string[];
+  /** Whether the voters are hidden from everyone. */
+  anonymous?: boolean;
+  /** Whether users can select several options. Not allowed in a quiz. */
+  multiple?: boolean;
+  /** Makes the poll a quiz, and specifies the correct answer. */
+  quiz?: PollQuiz;
+  /**
+   * The time until the poll closes automatically, up to 2,628,000 seconds (about a month). Zero keeps it
+   * open until Close is called.
+   */
+  seconds?: number;
+  /** As in SendRequest. */
+  readers?: Readers;
+  /** As in SendRequest. */
+  auto_delete_seconds?: number;
+  /** As in SendRequest. */
+  reply?: Reply;
+  /** As in SendRequest. */
+  silent?: boolean;
+  /** As in SendRequest. */
+  markup?: ReplyMarkup;
+}
+
+/**
+ * PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
+ * vote, and to everyone after the poll closes.
+ */
+export interface PollQuiz {
+  /** The 1-based number of the correct option. */
+  option?: number;
+  /** Up to 200 characters. */
+  explanation?: string;
+}
+
+export interface CreatePollResponse {
+  /** Seq of the message. */
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * PollVoteRequest contains all options that the caller votes for. It replaces their earlier
+ * vote; without options, it withdraws that vote. In a quiz, the first vote is final.
+ */
+export interface PollVoteRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Seq of the poll's message. */
+  seq?: number;
+  /** The 1-based numbers of the selected options. */
+  options?: number[];
+}
+
+/** PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged. */
+export interface PollVoteResponse {
+  seq?: number;
+}
+
+export interface ClosePollRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Seq of the poll's message. */
+  seq?: number;
+}
+
+export interface ClosePollResponse {
+  /** The seq of the PollClosed event, or 0 if the poll was already closed. */
+  seq?: number;
+}
+
+export interface ListPollsRequest {
+  conversation_id: number;
+  /** Seqs of up to 16 messages. */
+  seqs?: number[];
+}
+
+/**
+ * ListPollsResponse contains the requested polls that the caller may see. Messages that are
+ * not polls are left out.
+ */
+export interface ListPollsResponse {
+  polls?: PollItem[];
+}
+
+export interface PollItem {
+  /** Seq of the message that contains the question. */
+  seq?: number;
+  options?: string[];
+  anonymous?: boolean;
+  multiple?: boolean;
+  quiz?: boolean;
+  /** When the poll closes automatically, in Unix milliseconds, or 0 for never. */
+  closes_at?: number;
+  /** Numbers of the options that the caller voted for. */
+  mine?: number[];
+  /** Absent if the caller has left the conversation and the result has changed since. */
+  result?: PollResult;
+  /** A quiz's answer. Set once the caller has voted or the poll is closed. */
+  solution?: PollQuiz;
+}
+
+export interface PollResult {
+  /** Number of votes for each option, in the order of the options. */
+  votes?: number[];
+  /** The number of users who voted. */
+  voters?: number;
+  closed?: boolean;
+}
+
+export interface PollVotersRequest {
+  conversation_id: number;
+  /** Seq of the poll's message. */
+  seq?: number;
+  /** Return only voters for this 1-based option. Zero means all voters. */
+  option?: number;
+  cursor?: string;
+  limit?: number;
+}
+
+export interface PollVotersResponse {
+  voters?: PollVoter[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface PollVoter {
+  user_id?: string;
+  options?: number[];
+}
+
+/**
+ * PollVoted is sent to a conversation's members when a poll's result changes. It reveals neither the vote
+ * nor the voter; call List for the new result.
+ */
+export interface PollVoted {
+  /** Seq of the poll's message. */
+  seq?: number;
+}
+
+/** PollClosed is sent to a conversation's members when a poll is closed manually or by its timer. */
+export interface PollClosed {
+  /** Seq of the poll's message. */
+  seq?: number;
+}
+
+/** BotSettings contains the settings that a bot's owner chooses. All of them are public. */
+export interface BotSettings {
+  name?: string;
+  /** Shown in the profile and in an empty chat. Up to 512 characters. */
+  description?: string;
+  /** Turns privacy mode off, so that the bot receives all messages in its groups. */
+  reads_messages?: boolean;
+  /** Whether the bot answers inline queries. */
+  inline?: boolean;
+}
+
+/** BotInfo describes a bot. */
+export interface BotInfo {
+  bot_id?: string;
+  username?: string;
+  settings?: BotSettings;
+}
+
+/** A BotCommand is an entry in a bot's command menu. */
+export interface BotCommand {
+  /** 1 to 32 lowercase letters, digits and underscores, without the slash. */
+  command?: string;
+  /** 1 to 256 characters. */
+  description?: string;
+}
+
+export interface CreateBotRequest {
+  username?: string;
+  settings?: BotSettings;
+}
+
+export interface CreateBotResponse {
+  bot?: BotInfo;
+  /** It cannot be retrieved later. */
+  token?: string;
+}
+
+export interface RotateBotTokenRequest {
+  bot_id?: string;
+}
+
+export interface RotateBotTokenResponse {
+  token?: string;
+}
+
+export type ListBotsRequest = Record<string, never>;
+
+export interface ListBotsResponse {
+  bots?: BotInfo[];
+  enabled?: boolean;
+  /** How many bots the caller can own. */
+  max_bots?: number;
+}
+
+export interface GetBotRequest {
+  bot_id: string;
+}
+
+export interface GetBotResponse {
+  bot?: BotInfo;
+}
+
+export interface ChangeBotRequest {
+  bot_id: string;
+  request_id?: string;
+  settings?: BotSettings;
+}
+
+export type ChangeBotResponse = Record<string, never>;
+
+export interface DeleteBotRequest {
+  bot_id: string;
+  request_id?: string;
+}
+
+export type DeleteBotResponse = Record<string, never>;
+
+export interface BotMenuRequest {
+  conversation_id: number;
+  /** The ISO 639-1 code of the client's language. Bots do not learn it. */
+  language?: string;
+}
+
+export interface BotMenuResponseEntry {
+  bot_id?: string;
+  commands?: BotCommand[];
+  /** Whether the bot sees all messages here. */
+  reads_messages?: boolean;
+}
+
+export interface BotMenuResponse {
+  bots?: BotMenuResponseEntry[];
+  /** Absent if the caller has no reply keyboard. */
+  keyboard?: ReplyMarkup;
+  /** The message that set the keyboard. In a group, send a button's text as a reply to it, so that the bot sees it. */
+  keyboard_seq?: number;
+}
+
+export interface PressButtonRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The button's `callback_data`. */
+  data?: string;
+}
+
+export interface PressButtonResponse {
+  query_id?: string;
+}
+
+export interface DisclosedMessagesRequest {
+  conversation_id: number;
+  bot_id?: string;
+  cursor?: string;
+  limit?: number;
+}
+
+export interface DisclosedMessagesResponse {
+  messages?: Quote[];
+  /** Empty on the last page. Earlier pages can be short or empty. */
+  cursor?: string;
+}
+
+/** OwnBotsChanged is sent to a user's devices when one of their bots has been created or deleted. */
+export type OwnBotsChanged = Record<string, never>;
+
+/** CallbackAnswered is sent to the user who pressed a button. It can arrive before the reply to Bots.Press. */
+export interface CallbackAnswered {
+  query_id?: string;
+  /** An optional notice of up to 200 characters. */
+  text?: string;
+  /** Show the text in a dialog instead of a toast. */
+  show_alert?: boolean;
+}
+
+/** BotChanged tells the servers that a bot's token or settings have changed. Clients never receive it. */
+export type BotChanged = Record<string, never>;
+
+/** BotUpdatesPending tells the servers that a bot has updates to deliver. Clients never receive it. */
+export interface BotUpdatesPending {
+  /** Whether the bot has a webhook. */
+  webhook?: boolean;
+}
+
+/** BotPollStarted tells the servers to end a bot's earlier getUpdates requests. Clients never receive it. */
+export interface BotPollStarted {
+  poll_id?: number;
+}
+
+/** BotWebhookChanged tells the servers that a bot has set or deleted its webhook. Clients never receive it. */
+export type BotWebhookChanged = Record<string, never>;
+
+/**
+ * BotPaymentUpdateConfirmed tells other features that a bot has confirmed a SUCCESSFUL_PAYMENT update.
+ * Clients never receive it.
+ */
+export interface BotPaymentUpdateConfirmed {
+  update?: BotUpdate;
+}
+
+export type BotUpdateKind =
+  | 'KIND_UNSPECIFIED'
+  | 'MESSAGE'
+  | 'EDITED_MESSAGE'
+  | 'CHANNEL_POST'
+  | 'EDITED_CHANNEL_POST'
+  /** Delivered as a message with `new_chat_members`. */
+  | 'MEMBERS_JOINED'
+  /** Delivered as a message with `left_chat_member`. */
+  | 'MEMBER_LEFT'
+  | 'CALLBACK_QUERY'
+  | 'MY_CHAT_MEMBER'
+  | 'CHAT_JOIN_REQUEST'
+  | 'POLL_ANSWER'
+  | 'INLINE_QUERY'
+  | 'SHIPPING_QUERY'
+  | 'PRE_CHECKOUT_QUERY'
+  /** Delivered as a message with `successful_payment`. */
+  | 'SUCCESSFUL_PAYMENT';
+
+/** A Status is the bot's membership in a chat. */
+export type BotUpdateStatus =
+  | 'LEFT'
+  | 'MEMBER'
+  | 'ADMINISTRATOR'
+  /** The bot is banned or blocked. */
+  | 'KICKED';
+
+/**
+ * A BotUpdate is an entry in a bot's queue. It holds only references, which are resolved at delivery, so
+ * the bot never receives anything that has been deleted in the meantime.
+ */
+export interface BotUpdate {
+  /** The update ID. Enqueue sets it. */
+  id?: number;
+  kind?: BotUpdateKind;
+  /** Unix milliseconds. Enqueue sets it. */
+  at?: number;
+  conversation_id?: number;
+  seq?: number;
+  /** The index of an album's item. Each item is a separate update. */
+  item?: number;
+  /** The number of the user who caused the update, or 0. Messages have their own author. */
+  user?: number;
+  /** The numbers of the users who joined or left. */
+  members?: number[];
+  query_id?: string;
+  callback_data?: string;
+  /** Replaces `seq` if the button is on a message that was sent via the bot. */
+  inline_message_id?: string;
+  /** The 1-based options of a vote. Empty if it was retracted. */
+  poll_options?: number[];
+  old_status?: BotUpdateStatus;
+  new_status?: BotUpdateStatus;
+}
+
+export interface AllowInlineBotRequest {
+  request_id?: string;
+  bot_id?: string;
+}
+
+export type AllowInlineBotResponse = Record<string, never>;
+
+export interface RevokeInlineBotRequest {
+  request_id?: string;
+  bot_id?: string;
+}
+
+export type RevokeInlineBotResponse = Record<string, never>;
+
+export type ListInlineBotsRequest = Record<string, never>;
+
+export interface ListInlineBotsResponse {
+  /** Sorted by ID. */
+  allowed?: BotInfo[];
+  /**
+   * The IDs of the allowed bots whose results the caller sends most, best first. Search.SetFrequent turns
+   * this list off and deletes its data.
+   */
+  frequent_ids?: string[];
+}
+
+export interface InlineQueryRequest {
+  bot_id?: string;
+  /** The chat in which the user is typing. */
+  conversation_id?: number;
+  /** Up to 256 characters. It can be empty. */
+  query?: string;
+  /** The `next_offset` of the previous page. */
+  offset?: string;
+}
+
+export interface InlineQueryResponse {
+  /** Up to 50. */
+  results?: InlineResult[];
+  /** Empty on the last page. */
+  next_offset?: string;
+  /** If set, show a button with this text, which sends "/start " and `start_parameter` to the bot in a direct chat. */
+  button_text?: string;
+  start_parameter?: string;
+}
+
+/** An InlineResult is a message that a bot offers. Its tokens work only for the caller, and for an hour. */
+export interface InlineResult {
+  /** The type in the Telegram Bot API, such as "article", "photo" or "gif". */
+  type?: string;
+  /** Can be empty for an image. */
+  title?: string;
+  description?: string;
+  /** For Prepare. */
+  token?: string;
+  /** For Thumbnail. Empty if the result has no thumbnail. */
+  thumbnail_token?: string;
+}
+
+export interface InlineThumbnailRequest {
+  token?: string;
+}
+
+export interface InlineThumbnailResponse {
+  /** Up to 1 MiB. */
+  image?: string;
+  mime?: string;
+}
+
+export interface PrepareInlineResultRequest {
+  token?: string;
+}
+
+/** An InlineMessage contains the fields of a SendRequest that sends an inline result. */
+export interface InlineMessage {
+  content?: Content;
+  via?: ViaBot;
+}
+
+/** InlineQueryStarted carries a query to the node that delivers the bot's updates. Clients never receive it. */
+export interface InlineQueryStarted {
+  query_id?: string;
+  /** The bot's user number. */
+  bot?: number;
+  query?: string;
+  offset?: string;
+  /** As in the Telegram Bot API. */
+  chat_type?: string;
+}
+
+/** InlineQueryAnswered carries results to the node where the user is waiting. Clients never receive it. */
+export interface InlineQueryAnswered {
+  query_id?: string;
+  response?: InlineQueryResponse;
+}
+
+export interface TranslationCapabilitiesRequest {
+  /** The language of the response: "en" (the default), "ru" or "zh". */
+  language?: string;
+}
+
+export interface TranslationCapabilitiesResponse {
+  /** Absent if translation is not configured. */
+  translator?: Processor;
+  /** Absent if transcription is not configured. */
+  transcriber?: Processor;
+  /** The target languages, such as "es". Empty while the provider is unavailable. */
+  languages?: string[];
+  /** As in ListProcessorsResponse. */
+  path?: string;
+}
+
+export interface TranslateRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** The target language, from the list that Capabilities returns. */
+  language?: string;
+  /** Set this when translating a whole chat. If the tenant offers premium, other users get `premium_required`. */
+  automatic?: boolean;
+}
+
+export interface TranslateResponse {
+  /** Empty if there is no text, or it is already in the target language. */
+  text?: string;
+  /** The source language, if the provider reports it. */
+  from?: string;
+}
+
+export interface TranscribeRequest {
+  conversation_id?: number;
+  seq?: number;
+}
+
+export interface TranscribeResponse {
+  /** Empty if no speech was detected. */
+  text?: string;
+}
+
+export interface ListProcessorsRequest {
+  /** The language of the response: "en" (the default), "ru" or "zh". */
+  language?: string;
+}
+
+export interface ListProcessorsResponse {
+  processors?: Processor[];
+  /** The URL path of a public page with the same list. */
+  path?: string;
+  /** Where the server stores data, if the operator has declared it. */
+  region?: string;
+}
+
+export interface ProcessorField {
+  /** A language-independent identifier, such as "text". */
+  name?: string;
+  /** A human-readable description. */
+  about?: string;
+}
+
+/** A Processor is a third party that receives data for one purpose. */
+export interface Processor {
+  /** A language-independent identifier, such as "translator", "push_fcm" or "sign_in_google". */
+  id?: string;
+  /** The provider's name. */
+  name?: string;
+  /** A short label for the service it provides. */
+  title?: string;
+  /** A sentence that explains why and when it receives data. */
+  purpose?: string;
+  /** The data that the processor receives. */
+  fields?: ProcessorField[];
+  /** The URL of its privacy policy, if the operator configured one. */
+  privacy?: string;
+  /** Whether it runs on the same machine as this server. */
+  local?: boolean;
+  /** Where it processes data, if the operator has declared it. */
+  region?: string;
+  /** The legal basis for the transfer. Set only if it is outside the server's region. */
+  transfer_basis?: string;
+}
+
+/** OrderInfo contains the details that a buyer gives to a seller. Each has up to 128 characters. */
+export interface OrderInfo {
+  name?: string;
+  /** With the country code. */
+  phone_number?: string;
+  email?: string;
+  shipping_address?: ShippingAddress;
+}
+
+/** A ShippingAddress requires a country, a city and the first street line. */
+export interface ShippingAddress {
+  /** ISO 3166-1 alpha-2, such as "DE". */
+  country_code?: string;
+  state?: string;
+  city?: string;
+  street_line1?: string;
+  street_line2?: string;
+  post_code?: string;
+}
+
+/** A ShippingOption is a delivery method, whose prices are added to the invoice's. */
+export interface ShippingOption {
+  id?: string;
+  title?: string;
+  prices?: LabeledPrice[];
+}
+
+export type OrderState =
+  | 'STATE_UNSPECIFIED'
+  /** The bot is choosing shipping options. */
+  | 'AWAITING_SHIPPING'
+  /** The buyer can call Checkout. */
+  | 'READY'
+  /** The provider's page is open. */
+  | 'AWAITING_PAYMENT'
+  /** The amount is on hold, and the bot is checking the order. */
+  | 'AWAITING_APPROVAL'
+  | 'CAPTURING'
+  | 'CANCELING'
+  | 'PAID'
+  | 'FAILED';
+
+/** A Failure explains CANCELING and FAILED. The buyer is not charged, except possibly for RESULT_UNKNOWN. */
+export type OrderFailure =
+  | 'FAILURE_UNSPECIFIED'
+  /** The order expired or was replaced. */
+  | 'ABANDONED'
+  /** See `error_message`. */
+  | 'BOT_DECLINED'
+  | 'BOT_TIMEOUT'
+  /** The provider canceled the payment, or reported another amount. */
+  | 'PAYMENT_FAILED'
+  /** The provider was unreachable for a week, or reported an unexpected charge. */
+  | 'RESULT_UNKNOWN';
+
+/** An Order is one attempt to pay an invoice. */
+export interface Order {
+  order_id?: string;
+  state?: OrderState;
+  failure?: OrderFailure;
+  /** The bot's explanation. */
+  error_message?: string;
+  shipping_options?: ShippingOption[];
+  shipping_option_id?: string;
+  /** The provider's page, in AWAITING_PAYMENT. */
+  url?: string;
+}
+
+export interface PaymentFormRequest {
+  conversation_id?: number;
+  seq?: number;
+}
+
+export interface PaymentFormResponse {
+  invoice?: Invoice;
+  /** The provider's name. */
+  provider?: string;
+  saved_info?: OrderInfo;
+  /** The caller's latest order for this invoice that has not failed. */
+  last_order?: Order;
+}
+
+export interface BeginPaymentRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** The details that the invoice needs. Only the seller receives them. Card numbers are rejected. */
+  order_info?: OrderInfo;
+  /** Save the details for later orders, and let the provider offer to save the card. */
+  save?: boolean;
+}
+
+export interface BeginPaymentResponse {
+  order?: Order;
+}
+
+export interface PaymentCheckoutRequest {
+  order_id?: string;
+  /** Required if the order has shipping options. */
+  shipping_option_id?: string;
+}
+
+export interface PaymentCheckoutResponse {
+  url?: string;
+}
+
+export interface GetPaymentOrderRequest {
+  order_id?: string;
+}
+
+export interface GetPaymentOrderResponse {
+  order?: Order;
+}
+
+export type SavedPaymentDataRequest = Record<string, never>;
+
+/** A Provider is one seller's account at a payment provider. */
+export interface SavedPaymentDataResponseProvider {
+  name?: string;
+  bot_id?: string;
+  status?: PaymentCustomerStatus;
+}
+
+export interface SavedPaymentDataResponse {
+  order_info?: OrderInfo;
+  /** The result of a deletion is listed for a week. */
+  providers?: SavedPaymentDataResponseProvider[];
+}
+
+export type ForgetPaymentDataRequest = Record<string, never>;
+
+export type ForgetPaymentDataResponse = Record<string, never>;
+
+export interface SetPaymentProviderRequest {
+  bot_id: string;
+  /** A restricted or secret API key. */
+  key?: string;
+  /** The signing secret of the webhook endpoint. Without it, payments are detected only by polling. */
+  webhook_secret?: string;
+}
+
+export interface GetPaymentProviderRequest {
+  bot_id: string;
+}
+
+/** PaymentProviderInfo describes how a bot accepts payments. */
+export interface PaymentProviderInfo {
+  /** Whether the server allows payments. */
+  enabled?: boolean;
+  /** Whether the bot has its own key. */
+  connected?: boolean;
+  /** The `provider_token` for sendInvoice, or empty if the bot cannot sell. */
+  token?: string;
+  test?: boolean;
+  /** The path on this server that receives the provider's events. */
+  webhook_path?: string;
+}
+
+/** PaymentJobDue tells the server to contact a provider about an order or a customer. Clients never receive it. */
+export interface PaymentJobDue {
+  order_id?: string;
+  customer?: number;
+}
+
+export type PaymentCustomerStatus =
+  | 'STATUS_UNSPECIFIED'
+  | 'SAVED'
+  | 'DELETING'
+  | 'DELETED'
+  /** The provider did not confirm the deletion within a week. */
+  | 'DELETION_FAILED';
+
+export type GetPremiumRequest = Record<string, never>;
+
+export interface GetPremiumResponse {
+  /** Whether the tenant offers premium. If not, all other fields are empty. */
+  enabled?: boolean;
+  /** Whether the caller has premium. */
+  active?: boolean;
+  /** When premium ends or renews, in Unix milliseconds. Set only if it is active. */
+  until?: number;
+  state?: PremiumBillingState;
+  /** For new subscribers, in the currency's minor units. Zero if premium is not for sale. */
+  price?: number;
+  /** An ISO 4217 code. */
+  currency?: string;
+  /** "month" or "year". */
+  interval?: string;
+  limits?: PremiumLimit[];
+  /** Whether the caller would see sponsored messages without premium. */
+  removes_ads?: boolean;
+}
+
+/** A PremiumLimit is a limit that premium raises. */
+export interface PremiumLimit {
+  /** The policy key, such as "max_file_bytes". */
+  name?: string;
+  standard?: number;
+  premium?: number;
+}
+
+export type SubscribePremiumRequest = Record<string, never>;
+
+export interface SubscribePremiumResponse {
+  url?: string;
+}
+
+export interface SetPremiumRenewalRequest {
+  renews?: boolean;
+}
+
+export type SetPremiumRenewalResponse = Record<string, never>;
+
+export type RefreshPremiumRequest = Record<string, never>;
+
+export type RefreshPremiumResponse = Record<string, never>;
+
+export interface GrantPremiumRequest {
+  request_id?: string;
+  user_id: string;
+  /** A future time in Unix milliseconds, or 0 to revoke the grant. */
+  until?: number;
+}
+
+export type GrantPremiumResponse = Record<string, never>;
+
+/**
+ * PremiumChanged reports a change to the user's grant or subscription. Call Premium.Get for the new status.
+ * No event is sent when `until` passes.
+ */
+export type PremiumChanged = Record<string, never>;
+
+/** PremiumRefreshDue makes the server fetch the user's subscription. Clients can ignore it. */
+export type PremiumRefreshDue = Record<string, never>;
+
+/** PremiumDeletionDue makes the server process a PremiumDeletion. Clients never receive it. */
+export type PremiumDeletionDue = Record<string, never>;
+
+export type PremiumBillingState =
+  /** There is no subscription. */
+  | 'STATE_UNSPECIFIED'
+  | 'AWAITING_CHECKOUT'
+  | 'RENEWING'
+  /** Canceled. It can be resumed until the period ends. */
+  | 'NOT_RENEWING'
+  /** A payment failed, and the provider is retrying it. */
+  | 'PAST_DUE';
+
+/** A Reason is a targeting rule that applied, for "Why this ad". */
+export type SponsoredMessageReason =
+  | 'REASON_UNSPECIFIED'
+  | 'CHANNEL_TOPIC'
+  | 'CHANNEL_LANGUAGE'
+  /** The country or city of the caller's IP address. */
+  | 'LOCATION'
+  /** The topics of the caller's large public channels. */
+  | 'INTEREST'
+  /** The advertiser's list of phone number hashes. */
+  | 'AUDIENCE';
+
+/** A SponsoredMessage is an ad. Label it as sponsored, and render its text without formatting. */
+export interface SponsoredMessage {
+  campaign_id?: number;
+  advertiser?: string;
+  text?: string;
+  url?: string;
+  reasons?: SponsoredMessageReason[];
+  /** When the campaign ends, in Unix milliseconds. */
+  ends_at?: number;
+}
+
+export interface GetSponsoredRequest {
+  conversation_id?: number;
+}
+
+export interface GetSponsoredResponse {
+  message?: SponsoredMessage;
+}
+
+export type RecordSponsoredRequestAction =
+  | 'ACTION_UNSPECIFIED'
+  | 'VIEW'
+  | 'CLICK'
+  | 'HIDE'
+  /** Also hides the ad. */
+  | 'REPORT';
+
+export interface RecordSponsoredRequest {
+  conversation_id?: number;
+  campaign_id?: number;
+  action?: RecordSponsoredRequestAction;
+}
+
+export type RecordSponsoredResponse = Record<string, never>;
+
+export interface GetChannelTopicRequest {
+  conversation_id: number;
+}
+
+export interface GetChannelTopicResponse {
+  topic?: ChannelTopicTopic;
+  language?: string;
+  /** The size from which a public channel has ads. Zero if the tenant shows none. */
+  min_subscribers?: number;
+}
+
+export interface SetChannelTopicRequest {
+  conversation_id: number;
+  request_id?: string;
+  topic?: ChannelTopicTopic;
+  /** An ISO 639-1 code, such as "en". Optional. */
+  language?: string;
+}
+
+export type SetChannelTopicResponse = Record<string, never>;
+
+export type ChannelTopicTopic =
+  | 'TOPIC_UNSPECIFIED'
+  | 'NEWS'
+  | 'POLITICS'
+  | 'FINANCE'
+  | 'TECHNOLOGY'
+  | 'EDUCATION'
+  | 'ENTERTAINMENT'
+  | 'HUMOR'
+  | 'GAMES'
+  | 'SPORTS'
+  | 'TRAVEL'
+  | 'FOOD'
+  | 'SHOPPING';
+
+/** CreateChannelRequest requires a `request_id`, from which the channel's ID is derived. */
+export interface CreateChannelRequest {
+  request_id: string;
+  name?: string;
+  /** Optional. The ref of an image that the caller has uploaded. */
+  photo?: string;
+  description?: string;
+  /** Lets anyone subscribe. If the owner is an adult, the channel also appears in Discovery. */
+  public?: boolean;
+  /** Shows the author on each post. */
+  signatures?: boolean;
+}
+
+export interface CreateChannelResponse {
+  conversation_id?: number;
+}
+
+/** ChangeChannelRequest changes only the fields that are set. Changing `signatures` affects only new posts. */
+export interface ChangeChannelRequest {
+  conversation_id: number;
+  request_id?: string;
+  signatures?: boolean;
+}
+
+export type ChangeChannelResponse = Record<string, never>;
+
+/**
+ * ViewRequest adds one view to each post up to `seq` that the caller has not viewed yet. Posts from before
+ * the caller subscribed are not counted.
+ */
+export interface ViewRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+export type ViewResponse = Record<string, never>;
+
+export interface ViewsRequest {
+  conversation_id: number;
+  /** The seqs of 1 to 100 posts. The lowest and highest can differ by at most 1,024. */
+  seqs?: number[];
+}
+
+/** ViewsResponse contains entries only for posts that exist and are visible to the caller. */
+export interface ViewsResponse {
+  posts?: PostViews[];
+}
+
+export interface PostViews {
+  seq?: number;
+  views?: number;
+}
+
+/** ChannelCreated is the first event of a channel. */
+export interface ChannelCreated {
+  name?: string;
+}
+
+/**
+ * SubscriberLeft is sent when a subscriber leaves or is removed. It does not identify the subscriber, and
+ * is the last event they receive from the channel.
+ */
+export type SubscriberLeft = Record<string, never>;
+
+/** AdminsChanged is sent when a channel's owner or admins change. Call Groups.Members for the current list. */
+export type AdminsChanged = Record<string, never>;
+
+/**
+ * ChannelChanged is sent to subscribers when a channel-specific setting changes. It contains the current
+ * values.
+ */
+export interface ChannelChanged {
+  signatures?: boolean;
+}
+
+export type Mark =
+  /** No mark. */
+  | 'MARK_UNSPECIFIED'
+  /** The operator has verified the user's identity. */
+  | 'VERIFIED'
+  /** The user works for the operator. */
+  | 'STAFF'
+  /** The user has tried to defraud others. */
+  | 'SCAM'
+  /** The user is impersonating someone. */
+  | 'FAKE';
+
+export interface SetMarkRequest {
+  user_id: string;
+  /** The new mark. MARK_UNSPECIFIED removes the current one. */
+  mark?: Mark;
+  /** Why the mark is being changed. It is not shown to other users. */
+  reason?: string;
+}
+
+export interface SetMarkResponse {
+  /** The previous mark. */
+  before?: Mark;
+}
+
+/** MarkChanged is sent to a user's devices when their mark changes. Call People.Get for the new value. */
+export type MarkChanged = Record<string, never>;
+
+/**
+ * A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names and
+ * usernames are always visible, so that users can be told apart.
+ */
+export type PrivacyAction =
+  | 'PRIVACY_ACTION_UNSPECIFIED'
+  /** See the profile photo, and the bio unless SEE_BIO is set. */
+  | 'SEE_PROFILE'
+  /** See the user's online state, last-seen time and status. */
+  | 'SEE_PRESENCE'
+  /** Message the user without a message request. */
+  | 'SEND_MESSAGE'
+  /** Add the user to groups and channels without an invitation. */
+  | 'INVITE'
+  /** Name the user as the author when forwarding their messages. */
+  | 'CREDIT'
+  /**
+   * Find the user by phone number. For this action, anyone whose number is in the user's address book
+   * counts as a contact.
+   */
+  | 'FIND_BY_NUMBER'
+  | 'SEE_GENDER'
+  /** Follow the user's page without a follow request. */
+  | 'FOLLOW'
+  /** See the user's follower and following lists, and their counts. */
+  | 'SEE_FOLLOWS'
+  /** See the bio. Until this rule is set, SEE_PROFILE and its exceptions apply. */
+  | 'SEE_BIO'
+  /** See the phone number, if the user added it to their profile. */
+  | 'SEE_NUMBER'
+  /**
+   * See the user's area while they are visible in Nearby, and see encounters with them. Only a direct
+   * conversation counts as acquaintance. The rule is reciprocal: the user does not see anyone they
+   * exclude.
+   */
+  | 'SEE_NEARBY'
+  /**
+   * See the live location that the user shares in a conversation. All members of that conversation count
+   * as acquainted.
+   */
+  | 'SEE_LIVE'
+  /**
+   * Send the user's messages and first name to an assistant, translator or transcriber. If this is denied,
+   * assistants answer without the user's messages.
+   */
+  | 'SHOW_TO_ASSISTANT'
+  /** Ring the user with a voice or video call. */
+  | 'CALL'
+  /**
+   * Connect to the user peer-to-peer, which reveals their IP address. Unless both users allow it, a call uses
+   * the server's relay.
+   */
+  | 'CALL_DIRECTLY'
+  /** Find the user in the member directory, if the tenant has one. */
+  | 'FIND_BY_NAME';
+
+/**
+ * An Audience is the set of users that a privacy rule allows. Each audience includes the ones listed after
+ * it.
+ */
+export type Audience =
+  /** Use the action's default. */
+  | 'AUDIENCE_UNSPECIFIED'
+  | 'EVERYBODY'
+  /**
+   * Contacts, friends, and members of conversations in which the user participates and members can see
+   * each other. Open tribes do not count.
+   */
+  | 'ACQUAINTED'
+  /** Saved contacts and friends. */
+  | 'CONTACTS'
+  | 'FRIENDS'
+  | 'NOBODY';
+
+/** A Reason identifies the rule behind a privacy decision. */
+export type Reason =
+  | 'REASON_UNSPECIFIED'
+  /** The requester is the user. */
+  | 'SELF'
+  /** The user has blocked the requester. */
+  | 'BLOCKED'
+  /** The user has an exception for the requester. */
+  | 'EXCEPTION'
+  /** The user's chosen audience, or the default, applies. */
+  | 'RULE'
+  /** The user is a minor, and the audience is limited by age. */
+  | 'MINOR'
+  /** The two users crossed paths and waved at each other. */
+  | 'WAVED';
+
+/** A PrivacyException allows or denies an action to one user, overriding the audience. */
+export interface PrivacyException {
+  user_id?: string;
+  allowed?: boolean;
+}
+
+/** A BlockedPerson is an entry in the user's block list. */
+export interface BlockedPerson {
+  user_id?: string;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/** A Friend records a mutual friendship. Each of the two users stores a row. */
+export interface Friend {
+  user_id?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  starred?: boolean;
+  /** Sorted. */
+  tags?: string[];
+  /** Whether the user's privacy rules accepted the friend request automatically. */
+  by_rule?: boolean;
+}
+
+/** A SavedContact is an entry in the user's contact list. The saved name is visible only to the user. */
+export interface SavedContact {
+  user_id?: string;
+  first_name?: string;
+  last_name?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  /** Whether the contact was matched by phone number and named from the address book. */
+  imported?: boolean;
+  /** Whether the contact is a new user who was matched after the import. Clients show "joined" for a few days. */
+  newcomer?: boolean;
+}
+
+export type Roughly =
+  | 'ROUGHLY_UNSPECIFIED'
+  /** Online now, or within the last three days. */
+  | 'RECENTLY'
+  | 'WITHIN_WEEK'
+  | 'WITHIN_MONTH'
+  /** More than a month ago, or never. */
+  | 'LONG_AGO';
+
+export interface GetPeopleRequest {
+  /** At most 100. */
+  user_ids?: string[];
+  /**
+   * A group that the caller shares with these users, which may let the caller see more of their cards. If
+   * unset, only direct conversations are considered.
+   */
+  conversation_id?: number;
+}
+
+export interface GetPeopleResponse {
+  people?: PersonItem[];
+}
+
+/**
+ * PersonItem is a user's card. First and last names are visible to everyone, and the username is visible
+ * to callers who may message the user. With `public_usernames`, an adult's username is visible to everyone.
+ * Other fields are empty if they are unset or hidden from the caller.
+ */
+export interface PersonItem {
+  user_id?: string;
+  first_name?: string;
+  last_name?: string;
+  username?: string;
+  avatar?: string;
+  bio?: string;
+  presence?: PersonPresence;
+  /** The caller's name for this contact. Absent if the user is not a contact. */
+  contact_name?: ContactName;
+  friend?: boolean;
+  /** True if the caller has blocked this user. */
+  blocked?: boolean;
+  /** If false, the caller can only send a message request. */
+  may_write?: boolean;
+  /** If false, the caller can invite the user to a group but cannot add them directly. */
+  may_invite?: boolean;
+  /** True if the user does not exist or was deleted. Only `user_id` is set. */
+  gone?: boolean;
+  /** As in ChangeProfileRequest. */
+  gender?: string;
+  /** A badge or warning assigned by the operator. Visible to everyone. */
+  mark?: Mark;
+  /** The user's follower count. It may lag by a few seconds. */
+  followers?: number;
+  /** The number of users that this user follows. */
+  followed?: number;
+  /** As in ChangeProfileRequest. */
+  phone_number?: string;
+  /** True if this user is an AI assistant. See Assistants. */
+  assistant?: boolean;
+}
+
+/**
+ * PersonPresence is a user's online status. It is approximate if the user hides their presence from the
+ * caller, or if the caller hides theirs from the user.
+ */
+export interface PersonPresence {
+  online?: boolean;
+  /** Unix milliseconds, rounded down to the minute. Zero if never online or unknown. */
+  last_seen?: number;
+  status?: string;
+  /** The approximate last-seen time. If set, the other fields are empty. */
+  roughly?: Roughly;
+}
+
+/** ContactName is the name under which the caller saved a contact. Only the caller sees it. */
+export interface ContactName {
+  first_name?: string;
+  last_name?: string;
+}
+
+/**
+ * PreviewPersonRequest selects the viewer: either a specific user, or a typical member of an audience with
+ * no block or exception. For example, EVERYBODY stands for a stranger, and FRIENDS for a friend.
+ */
+export interface PreviewPersonRequest {
+  user_id?: string;
+  as?: Audience;
+  /**
+   * A group that the viewer shares with the caller. If unset, only their direct conversation is
+   * considered.
+   */
+  conversation_id?: number;
+}
+
+export interface PreviewPersonResponse {
+  person?: PersonItem;
+}
+
+/**
+ * MarkReadRequest marks all messages up to and including `seq` as read. If `seq` is not a message, the
+ * preceding message is used.
+ */
+export interface MarkReadRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+/**
+ * MarkReadResponse contains the caller's read position and the remaining numbers of unread messages and
+ * mentions.
+ */
+export interface MarkReadResponse {
+  seq?: number;
+  unread?: number;
+  mentions?: number;
+}
+
+/**
+ * MarkDeliveredRequest marks all messages up to and including `seq` as delivered. If `seq` is not a
+ * message, the preceding message is used.
+ */
+export interface MarkDeliveredRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+export interface MarkDeliveredResponse {
+  seq?: number;
+}
+
+export interface ReadersRequest {
+  conversation_id: number;
+  /** Seq of a message that the caller sent. */
+  seq?: number;
+}
+
+export interface ReadersResponse {
+  /** Users who have read the message. */
+  read?: string[];
+  /**
+   * Users who have received the message but not read it. Users with read receipts off appear in neither
+   * list.
+   */
+  delivered?: string[];
+}
+
+export interface SetSharingRequest {
+  request_id?: string;
+  on?: boolean;
+}
+
+export type SetSharingResponse = Record<string, never>;
+
+export type SharingRequest = Record<string, never>;
+
+export interface SharingResponse {
+  /** The default is true. */
+  on?: boolean;
+}
+
+/**
+ * DialogInfo contains what a client needs to render a conversation's list entry, header and available
+ * actions. Groups.Get returns the full details.
+ */
+export interface DialogInfo {
+  type?: ConversationType;
+  /** Empty for a direct conversation. Display the peer's name instead. */
+  name?: string;
+  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
+  /** The member count, including the owner. A page's followers see 0; use `followers` in PersonItem. */
+  members?: number;
+  /**
+   * Whether the client must subscribe to the conversation to receive its events. Small conversations
+   * deliver events without a subscription.
+   */
+  large?: boolean;
+  /** The caller's rank. */
+  role?: Role;
+  /**
+   * The minimum rank for each action. Absent for a direct conversation, where both users have all of these
+   * permissions.
+   */
+  permissions?: Permissions;
+  /** Whether a channel's posts show their authors. */
+  signatures?: boolean;
+  /** Whether content protection prevents forwarding. Clients should also disable copying. */
+  protected?: boolean;
+  /** In a direct conversation, whether the caller has turned on protection. */
+  protected_by_me?: boolean;
+  /** Whether the caller has discreet mode on. Other members cannot see this. */
+  discreet?: boolean;
+  /** The username of a public group or channel. Clients should tell members that anyone can read it. */
+  username?: string;
+  /** For a page, the owner's user ID. Display the owner's name as the title. */
+  page_of?: string;
+  /** The ID of the tribe that contains this group, or 0. */
+  parent_id?: number;
+  /**
+   * The caller's effective rights, if they differ from what `role` and the ranks in `permissions` imply.
+   * When set, it overrides both.
+   */
+  custom_rights?: MemberRights;
+  /** The minimum time between the caller's messages. Zero if slow mode is off or the caller is exempt. */
+  slow_mode_seconds?: number;
+  /** Whether messages are end-to-end encrypted. */
+  encrypted?: boolean;
+  /** The number of bots in a direct conversation or group. If there are any, call Bots.Menu. */
+  bots?: number;
+}
+
+/** DialogState is the state of a conversation for one member. */
+export interface DialogState {
+  /** The last message that the member may see. */
+  last?: Event;
+  /** Number of unread messages; 9,999 means 9,999 or more. */
+  unread?: number;
+  /** Number of unread messages that mention the member; 9,999 means 9,999 or more. */
+  mentions?: number;
+  /** Seq up to which the member has read. */
+  read?: number;
+  /** Seq up to which messages have been delivered to the member. */
+  delivered?: number;
+  /**
+   * In a direct conversation, the seq up to which the peer has read. Set only if both users have read
+   * receipts on.
+   */
+  peer_read?: number;
+  /** Like `peer_read`, but for delivery. */
+  peer_delivered?: number;
+  /** Seq of the last event of the log. */
+  head?: number;
+  /**
+   * Whether the member deleted the chat, and no message has arrived since. Hide it from the chat list until
+   * the next MessageSent.
+   */
+  deleted?: boolean;
+  /** When slow mode lets the member send again, in Unix milliseconds, or 0 if they can now. */
+  slow_mode_until?: number;
+  /**
+   * Whether the member's message request has not been accepted. A request that was declined or not delivered
+   * looks the same as one that is unanswered.
+   */
+  request_pending?: boolean;
+  /** How many more messages the member can send while `request_pending` is set. */
+  request_messages_left?: number;
+}
+
+/**
+ * ReadMoved is sent to a user's devices when their read marker advances. In a direct conversation, it is
+ * also sent to the peer if both users have read receipts on.
+ */
+export interface ReadMoved {
+  user_id?: string;
+  seq?: number;
+}
+
+/**
+ * DeliveredMoved is sent when messages up to a seq have been delivered to a user. It has the same
+ * recipients as ReadMoved.
+ */
+export interface DeliveredMoved {
+  user_id?: string;
+  seq?: number;
+}
+
+/** SharingChanged is sent to a user's devices when they turn read receipts on or off. */
+export interface SharingChanged {
+  on?: boolean;
+}
+
+/**
+ * ListDialogsRequest selects a page of dialogs. They are sorted by the time of the last message or of
+ * joining, newest first. A new message moves its dialog to the front even during pagination, so clients
+ * must also apply live events. A list of more than a few thousand dialogs is split into partitions that
+ * are sorted separately.
+ */
+export interface ListDialogsRequest {
+  /** The cursor from the previous page. Omit it for the first page. */
+  cursor?: string;
+  /** The maximum number of dialogs. Defaults to, and is capped at, the policy's page size. */
+  limit?: number;
+  /** Return only archived dialogs. */
+  archived?: boolean;
+  /** Return pinned dialogs first, in pin order. */
+  pinned_first?: boolean;
+  /** Include unread totals for the whole list. */
+  totals?: boolean;
+  /** Include the cards of the users that the page refers to. */
+  people?: boolean;
+  /**
+   * Return only message requests: direct conversations that contain a message and that the caller has not
+   * accepted. Overrides `archived`.
+   */
+  requests?: boolean;
+  /** Return only hidden dialogs, whether or not they are archived. */
+  hidden?: boolean;
+}
+
+/**
+ * ListDialogsResponse may contain fewer dialogs than the limit, or none. Only an empty cursor
+ * means that there are no more.
+ */
+export interface ListDialogsResponse {
+  dialogs?: DialogItem[];
+  cursor?: string;
+  /** Set if `totals` was requested. */
+  totals?: UnreadTotals;
+  /**
+   * If `people` was requested, the deduplicated cards of the caller, the peers of direct conversations and
+   * the authors of last messages. Cards that do not fit are omitted; fetch them with People.Get.
+   */
+  people?: PersonItem[];
+}
+
+export interface DialogItem {
+  conversation_id?: number;
+  /** The other user's ID in a direct conversation, or "(deleted)" if that user was erased. */
+  peer?: string;
+  /** Unix milliseconds. */
+  joined_at?: number;
+  settings?: DialogSettings;
+  /** Absent if the caller is not currently a member. */
+  state?: DialogState;
+  /** The time by which the list is ordered, in Unix milliseconds. */
+  at?: number;
+  /** Absent if `state` is absent, or if `side` is CLOSED. */
+  info?: DialogInfo;
+  /**
+   * The caller's side of a direct conversation. ASKED is a message request: list it separately, show no
+   * notifications, and load no media until it is accepted. CLOSED means that the caller blocked the peer:
+   * show the history without a message input.
+   */
+  side?: Side;
+}
+
+/**
+ * UnreadTotals sums the unread counts of the selected list, up to the number of dialogs that one request
+ * can read. Archived dialogs, hidden dialogs and message requests contribute unread counts only when they
+ * are the selected list.
+ */
+export interface UnreadTotals {
+  /** Unread messages in dialogs that are not muted. */
+  unread?: number;
+  /** Unread messages in muted dialogs. */
+  unread_muted?: number;
+  /** Dialogs that are not muted and have unread messages or an unread mark. */
+  dialogs?: number;
+  /** Muted dialogs that have unread messages or an unread mark. */
+  dialogs_muted?: number;
+  /** Unread mentions in all dialogs. */
+  mentions?: number;
+  /** The number of pending message requests, read or unread. */
+  requests?: number;
+}
+
+/** DialogSettings contains the user's settings for a dialog. */
+export interface DialogSettings {
+  /** The 1-based position among pinned dialogs, or 0 if not pinned. */
+  pinned?: number;
+  /** When the mute ends, in Unix milliseconds, or 0 if not muted. */
+  muted_until?: number;
+  archived?: boolean;
+  draft?: Draft;
+  /** The user has marked the dialog as unread. */
+  unread_mark?: boolean;
+  /** Clients should list the dialog only among hidden dialogs, and suppress its notifications. */
+  hidden?: boolean;
+}
+
+/** A Draft is an unsent message. Each dialog stores only the most recently saved draft. */
+export interface Draft {
+  text?: string;
+  /** The seq of the message being replied to, or 0. */
+  reply_seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  entities?: TextEntity[];
+}
+
+/**
+ * SyncRequest asks for all changes since a token was issued. Without a token, it asks for the
+ * state of every dialog. A page may be empty: continue with its token as long as `more` is
+ * true. Each change is returned once.
+ */
+export interface SyncRequest {
+  /** The token from the previous response. Omit it for a full sync. */
+  token?: string;
+  /** The maximum number of dialogs. Defaults to, and is capped at, the policy's page size. */
+  limit?: number;
+  /**
+   * How many of the most recent missed events to return per dialog. Defaults to 20, and is capped at
+   * `history_page`.
+   */
+  events?: number;
+  /** Include the cards of the users that the page refers to. */
+  people?: boolean;
+}
+
+export interface SyncResponse {
+  /** The token for the next page or, if `more` is false, for the next sync. */
+  token?: string;
+  more?: boolean;
+  /** Whether the token was not recognized. If so, discard all local data; this response starts a full sync. */
+  reset?: boolean;
+  dialogs?: SyncedDialog[];
+  /** As in ListDialogsResponse. */
+  people?: PersonItem[];
+}
+
+/**
+ * A SyncedDialog is a changed dialog. It contains the current state, and the events up to the moment when
+ * the sync's first page was requested.
+ */
+export interface SyncedDialog {
+  dialog?: DialogItem;
+  /** The caller is no longer a member, so delete the dialog. No state or events are included. */
+  left?: boolean;
+  /**
+   * Some missed changes are unavailable. Discard the dialog's local messages and reload them with
+   * Messages.History.
+   */
+  reset?: boolean;
+  /** The missed events in ascending order, with a Hole for each range that the caller cannot see. */
+  events?: Event[];
+  /**
+   * Older missed events were omitted. Discard the local messages that precede `events`, and reload them
+   * with Messages.History.
+   */
+  more?: boolean;
+  /** The seq up to which the device is now in sync. */
+  through?: number;
+  /** Seqs of messages that the user deleted for themselves on other devices. */
+  hidden?: number[];
+}
+
+/**
+ * SetPinnedRequest moves a dialog to the 1-based position `place` among the pinned dialogs, shifting later
+ * ones down. A `place` of 0 unpins it.
+ */
+export interface SetPinnedRequest {
+  request_id?: string;
+  conversation_id?: number;
+  place?: number;
+}
+
+export type SetPinnedResponse = Record<string, never>;
+
+export interface SetMutedRequest {
+  request_id?: string;
+  conversation_id?: number;
+  /** When the mute ends, in Unix milliseconds. Zero unmutes the dialog. */
+  until?: number;
+}
+
+export type SetMutedResponse = Record<string, never>;
+
+export interface SetArchivedRequest {
+  request_id?: string;
+  conversation_id?: number;
+  archived?: boolean;
+}
+
+export type SetArchivedResponse = Record<string, never>;
+
+export interface SetHiddenRequest {
+  request_id?: string;
+  conversation_id?: number;
+  hidden?: boolean;
+}
+
+export type SetHiddenResponse = Record<string, never>;
+
+export interface SetDraftRequest {
+  request_id?: string;
+  conversation_id?: number;
+  /** If the text is empty and there is no reply, the draft is deleted. */
+  text?: string;
+  /** The seq of the message being replied to, or 0. */
+  reply_seq?: number;
+  entities?: TextEntity[];
+}
+
+export type SetDraftResponse = Record<string, never>;
+
+export interface MarkUnreadRequest {
+  request_id?: string;
+  conversation_id?: number;
+  unread?: boolean;
+}
+
+export type MarkUnreadResponse = Record<string, never>;
+
+/**
+ * DialogJoined is sent to a user's devices when a conversation is added to their chat list or message
+ * requests.
+ */
+export interface DialogJoined {
+  conversation_id?: number;
+  peer?: string;
+  /** ASKED indicates a message request, which should not trigger a notification. */
+  side?: Side;
+  /** For a page, the owner's user ID. */
+  page_of?: string;
+}
+
+/** DialogLeft is sent to a user's devices when a conversation is removed from their chat list. */
+export interface DialogLeft {
+  conversation_id?: number;
+}
+
+/** MessagesHidden is sent to a user's devices when the user deletes messages for themselves. */
+export interface MessagesHidden {
+  conversation_id?: number;
+  seqs?: number[];
+  /** If set, the user cleared the history: delete all messages up to and including this seq. */
+  through?: number;
+}
+
+/**
+ * DialogChanged is sent to a user's devices when a dialog's settings or side change, for example after
+ * accepting a message request or blocking the peer. Call List or Sync to get the new state.
+ */
+export interface DialogChanged {
+  conversation_id?: number;
+}
+
+/**
+ * Mentioned is sent to a user's devices when the user is mentioned in a conversation that they may not be
+ * subscribed to.
+ */
+export interface Mentioned {
+  conversation_id?: number;
+  seq?: number;
+}
+
+export interface OpenDirectRequest {
+  /** The user to chat with. */
+  user_id: string;
+  request_id?: string;
+  /**
+   * Optional. A conversation that both users belong to. The recipient's privacy rules may allow more for
+   * users who share one.
+   */
+  conversation_id?: number;
+  /**
+   * Optional. The token of the user's invite link, which opens the conversation as if they had accepted it. See
+   * PersonalLinks. If the link does not work, the call fails with `personal_link_invalid`.
+   */
+  link?: string;
+}
+
+export interface OpenDirectResponse {
+  conversation_id?: number;
+  /** Whether this call created the conversation. */
+  opened?: boolean;
+}
+
+export interface AcceptDirectRequest {
+  request_id?: string;
+  conversation_id: number;
+}
+
+export type AcceptDirectResponse = Record<string, never>;
+
+export interface DeclineDirectRequest {
+  request_id?: string;
+  conversation_id: number;
+}
+
+export type DeclineDirectResponse = Record<string, never>;
+
+export interface ClearDirectRequest {
+  request_id?: string;
+  conversation_id: number;
+}
+
+export interface ClearDirectResponse {
+  /** The seq of the MessagesExpired event, or 0 if there were no messages. */
+  seq?: number;
+}
+
+/** DirectOpened is sent to the members of a direct conversation when it is created, as its first event. */
+export interface DirectOpened {
+  user_ids?: string[];
+}
+
+export type GetPersonalLinkRequest = Record<string, never>;
+
+export interface GetPersonalLinkResponse {
+  /** Empty if the caller has no link. */
+  token?: string;
+  /** As in ResolvePersonalLinkResponse. */
+  opens_chat?: boolean;
+}
+
+export interface CreatePersonalLinkRequest {
+  request_id?: string;
+}
+
+export interface CreatePersonalLinkResponse {
+  token?: string;
+}
+
+export interface RevokePersonalLinkRequest {
+  request_id?: string;
+}
+
+export type RevokePersonalLinkResponse = Record<string, never>;
+
+export interface ResolvePersonalLinkRequest {
+  /** The link's token. */
+  link?: string;
+}
+
+export interface ResolvePersonalLinkResponse {
+  user_id?: string;
+  /**
+   * False if the owner accepts no messages through the link. Show their profile instead of a chat. Blocks do not
+   * affect this field.
+   */
+  opens_chat?: boolean;
+}
+
+export interface GetInvitePreviewRequest {
+  /** The link's token. */
+  link?: string;
+  /** The conversation of a link from Groups.CreateLink. Omit it for a personal link. */
+  conversation_id?: number;
+  /** Optional if the host name identifies the tenant. */
+  tenant?: string;
+}
+
+export interface GetInvitePreviewResponse {
+  /** DIRECT for a personal link. */
+  type?: ConversationType;
+  /** Empty if it is hidden from signed-out visitors, as a minor's name is. */
+  name?: string;
+  /** A thumbnail of at most 320 pixels per side. Empty if there is none, or it is hidden. */
+  photo?: string;
+  photo_mime?: string;
+}
+
+/** A ChatFolder is a named filter for the chat list. */
+export interface ChatFolder {
+  /** Unique for the user, and never reused. */
+  folder_id?: number;
+  name?: string;
+  rules?: FolderRules;
+}
+
+export type FolderRulesChatType =
+  | 'CHAT_TYPE_UNSPECIFIED'
+  /** Direct chats with the user's contacts, and saved messages. */
+  | 'CONTACTS'
+  /** Direct chats with other people. */
+  | 'NON_CONTACTS'
+  | 'GROUPS'
+  /** Channels and pages. */
+  | 'CHANNELS'
+  /** Direct chats with assistants. */
+  | 'ASSISTANTS';
+
+/**
+ * FolderRules selects a folder's chats. A chat is in the folder if it is in `included_ids`, or if it has
+ * one of the `chat_types` and no exclusion applies. Hidden chats and message requests are in no folder.
+ */
+export interface FolderRules {
+  chat_types?: FolderRulesChatType[];
+  /** Up to 100 conversation IDs from the user's chat list. Chats that the user has left are removed. */
+  included_ids?: number[];
+  /** Like `included_ids`. A chat cannot be in both lists. */
+  excluded_ids?: number[];
+  exclude_muted?: boolean;
+  /** Exclude chats that have neither unread messages nor an unread mark. */
+  exclude_read?: boolean;
+  exclude_archived?: boolean;
+}
+
+export interface CreateFolderRequest {
+  request_id?: string;
+  /** 1 to 32 characters. */
+  name?: string;
+  rules?: FolderRules;
+}
+
+export interface CreateFolderResponse {
+  folder_id?: number;
+}
+
+export interface UpdateFolderRequest {
+  request_id?: string;
+  folder_id?: number;
+  /** 1 to 32 characters. */
+  name?: string;
+  rules?: FolderRules;
+}
+
+export type UpdateFolderResponse = Record<string, never>;
+
+export interface ChangeFolderChatsRequest {
+  request_id?: string;
+  folder_id?: number;
+  /** Chats to add to the included list and remove from the excluded list. */
+  included_ids?: number[];
+  /** Chats to add to the excluded list and remove from the included list. */
+  excluded_ids?: number[];
+}
+
+export type ChangeFolderChatsResponse = Record<string, never>;
+
+export interface MoveFolderRequest {
+  request_id?: string;
+  folder_id?: number;
+  /** The new 1-based position. A position past the end moves the folder to the end. */
+  position?: number;
+}
+
+export type MoveFolderResponse = Record<string, never>;
+
+export interface DeleteFolderRequest {
+  request_id?: string;
+  folder_id?: number;
+}
+
+export type DeleteFolderResponse = Record<string, never>;
+
+export type ListFoldersRequest = Record<string, never>;
+
+export interface ListFoldersResponse {
+  folders?: ChatFolder[];
+  /** The number of folders that the caller can have. */
+  max_folders?: number;
+}
+
+/**
+ * FoldersChanged is sent to a user's devices when a folder is created, changed, moved or deleted. Call
+ * Folders.List for the new state.
+ */
+export type FoldersChanged = Record<string, never>;
+
+export interface ListUsersRequest {
+  /** The previous page's cursor. Empty for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum is `page_items`. */
+  limit?: number;
+}
+
+export interface ListUsersResponse {
+  users?: ListedUser[];
+  /** Empty on the last page. */
+  cursor?: string;
+  /** The number of users on all pages. */
+  total?: number;
+}
+
+/** A ListedUser is an item of Users.List. */
+export interface ListedUser {
+  user_id?: string;
+  /** Unix milliseconds. */
+  created_at?: number;
+  suspended?: boolean;
+  first_name?: string;
+}
+
+export interface ListGroupsRequest {
+  /** The previous page's cursor. Empty for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum is `page_items`. */
+  limit?: number;
+}
+
+export interface ListGroupsResponse {
+  groups?: ListedConversation[];
+  /** Empty on the last page. */
+  cursor?: string;
+  /** The number of groups on all pages. */
+  total?: number;
+}
+
+export interface ListRoomsRequest {
+  /** The previous page's cursor. Empty for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum is `page_items`. */
+  limit?: number;
+}
+
+export interface ListRoomsResponse {
+  rooms?: ListedConversation[];
+  /** Empty on the last page. */
+  cursor?: string;
+  /** The number of rooms on all pages. */
+  total?: number;
+}
+
+/** A ListedConversation is an item of Groups.List or Rooms.List. */
+export interface ListedConversation {
+  conversation_id?: number;
+  type?: ConversationType;
+  name?: string;
+  owner_id?: string;
+  /** For a room, the current number of occupants. */
+  members?: number;
+  /** Unix milliseconds. */
+  created_at?: number;
+}
+
+export interface CreateCustomRoleRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** 1 to 32 characters. Must be unique in the conversation, ignoring case. */
+  name?: string;
+  allows?: RightKind[];
+  denies?: RightKind[];
+}
+
+export interface CreateCustomRoleResponse {
+  role_id?: number;
+}
+
+/** ChangeCustomRoleRequest replaces the role's `name`, `allows` and `denies`. */
+export interface ChangeCustomRoleRequest {
+  conversation_id: number;
+  request_id?: string;
+  role_id?: number;
+  name?: string;
+  allows?: RightKind[];
+  denies?: RightKind[];
+}
+
+export type ChangeCustomRoleResponse = Record<string, never>;
+
+export interface DeleteCustomRoleRequest {
+  conversation_id: number;
+  request_id?: string;
+  role_id?: number;
+}
+
+export type DeleteCustomRoleResponse = Record<string, never>;
+
+export interface AssignRolesRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** The IDs of the custom roles to add. */
+  give?: number[];
+  /** The IDs of the custom roles to remove. */
+  take?: number[];
+}
+
+export type AssignRolesResponse = Record<string, never>;
+
+export interface SetMemberTitleRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** Up to 16 characters. An empty string clears the title. */
+  title?: string;
+}
+
+export type SetMemberTitleResponse = Record<string, never>;
+
+/**
+ * RestrictMemberRequest replaces a member's restriction. To mute a member, deny all rights from SEND to
+ * CHANGE_INFO.
+ */
+export interface RestrictMemberRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** The rights to deny. An empty list lifts the restriction. */
+  denies?: RightKind[];
+  /**
+   * When the restriction expires, in Unix milliseconds. It is permanent if this is unset, less than 30
+   * seconds away or more than 366 days away. The tenant can set any time.
+   */
+  until?: number;
+}
+
+export type RestrictMemberResponse = Record<string, never>;
+
+/**
+ * A MemberAttribute is an app-defined key-value pair on a member. Anyone who can see the member can read
+ * it.
+ */
+export interface MemberAttribute {
+  /** 1 to 16 bytes. */
+  key?: string;
+  /** Up to 512 bytes. */
+  value?: string;
+}
+
+export interface SetMemberAttributesRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** An empty value deletes the attribute. Other attributes are unchanged. */
+  attributes?: MemberAttribute[];
+}
+
+export type SetMemberAttributesResponse = Record<string, never>;
+
+export interface AskToJoinRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** A note to the moderators, or the answer to a tribe's question. Up to 500 characters. */
+  text?: string;
+  /** Optional. The token of an invite link that requires approval. */
+  link?: string;
+}
+
+export type AskToJoinResponse = Record<string, never>;
+
+export interface WithdrawJoinRequestRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type WithdrawJoinRequestResponse = Record<string, never>;
+
+export interface ListJoinRequestsRequest {
+  conversation_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+}
+
+export interface ListJoinRequestsResponse {
+  requests?: JoinRequestItem[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface JoinRequestItem {
+  user_id?: string;
+  /** Empty if the caller has blocked the requester, or is a minor who does not know them. */
+  text?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  /** The name of the invite link that was used, if any. */
+  link_name?: string;
+}
+
+export interface DecideJoinRequestRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  approve?: boolean;
+}
+
+export type DecideJoinRequestResponse = Record<string, never>;
+
+export type OwnJoinRequestsRequest = Record<string, never>;
+
+export interface OwnJoinRequestsResponse {
+  conversation_ids?: number[];
+}
+
+export interface CreateInviteLinkRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Up to 32 characters. Visible only to the link's creator and moderators. */
+  name?: string;
+  /** When the link expires, in Unix milliseconds, up to 366 days ahead. Zero means never. */
+  until?: number;
+  /** How many users can join with the link, up to 99,999. Zero means unlimited. */
+  max_uses?: number;
+  /** Users must request to join. Cannot be combined with `max_uses`. */
+  needs_approval?: boolean;
+}
+
+export interface CreateInviteLinkResponse {
+  link?: InviteLinkItem;
+}
+
+export interface ListInviteLinksRequest {
+  conversation_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+}
+
+export interface ListInviteLinksResponse {
+  links?: InviteLinkItem[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface InviteLinkItem {
+  link_id?: number;
+  /** The secret to pass as `link` to Get, Join and AskToJoin. Empty if the caller lacks the INVITE right. */
+  token?: string;
+  name?: string;
+  /** The creator's user ID. */
+  by?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  /** When the link expires, in Unix milliseconds. Zero means never. */
+  until?: number;
+  max_uses?: number;
+  uses?: number;
+  needs_approval?: boolean;
+}
+
+export interface RevokeInviteLinkRequest {
+  conversation_id: number;
+  request_id?: string;
+  link_id?: number;
+}
+
+export type RevokeInviteLinkResponse = Record<string, never>;
+
+export interface AdminLogRequest {
+  conversation_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+  /** The kinds of entries to return. Empty means all. */
+  kinds?: AdminLogEntryWhat[];
+  /** If set, returns only actions performed by or on this user. */
+  user_id?: string;
+}
+
+export interface AdminLogResponse {
+  /** Newest first. With a filter, a page can be empty even if more follow. */
+  acts?: AdminLogEntry[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+/**
+ * CustomRolesChanged is sent to members when a custom role is created, changed or deleted. Call Groups.Get
+ * to refresh the user's rights.
+ */
+export type CustomRolesChanged = Record<string, never>;
+
+/**
+ * OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
+ * message request is accepted. Call Groups.Get or Dialogs.Sync for the new values. If a device misses this
+ * signal, its next sync reports the dialog as changed.
+ */
+export type OwnRightsChanged = Record<string, never>;
+
+/** JoinRequestsChanged is sent to members with the APPROVE right when a join request is created or closed. */
+export type JoinRequestsChanged = Record<string, never>;
+
+/**
+ * JoinRequestEnded is sent to a user when their join request is approved, declined or withdrawn. On
+ * approval, DialogJoined is sent first.
+ */
+export interface JoinRequestEnded {
+  conversation_id?: number;
+}
+
+/** CreateGroupRequest requires a `request_id`, from which the group's ID is derived. */
+export interface CreateGroupRequest {
+  request_id: string;
+  name?: string;
+  /** Optional. The ref of an image that the caller has uploaded. */
+  photo?: string;
+  announcement?: string;
+  /** Users to add or invite. See Invite. */
+  user_ids?: string[];
+  /** By default, all members can send and invite, and only admins can pin and change the group's info. */
+  permissions?: Permissions;
+  /** Hides earlier messages from new members. */
+  history_hidden?: boolean;
+  /** The default is INVITED. */
+  join_rule?: JoinRule;
+  /**
+   * Encrypts messages end to end. It cannot be changed later. An encrypted group has at most 100 members,
+   * hides earlier messages from new members, and cannot be public.
+   */
+  encrypted?: boolean;
+  details?: ChatDetails;
+  /** The member limit, including the owner. Zero means `max_group_members`. */
+  max_members?: number;
+  /** Adds `user_ids` by the rules of Add instead of Invite. Requires a server key. */
+  add_directly?: boolean;
+}
+
+export interface CreateGroupResponse {
+  conversation_id?: number;
+  /** See InviteResponse for `user_ids`, `refused` and `invited`. */
+  user_ids?: string[];
+  refused?: string[];
+  invited?: string[];
+}
+
+export interface GetGroupRequest {
+  conversation_id: number;
+  /** An invite link token, which lets a non-member preview the conversation. */
+  link?: string;
+}
+
+/**
+ * GetGroupResponse describes a conversation. The preview for non-members contains only the type, name,
+ * photo, announcement, member count and the fields about joining.
+ */
+export interface GetGroupResponse {
+  conversation_id?: number;
+  name?: string;
+  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
+  announcement?: string;
+  members?: number;
+  permissions?: Permissions;
+  history_hidden?: boolean;
+  join_rule?: JoinRule;
+  /** Unix milliseconds. */
+  created_at?: number;
+  /** The caller's rank. Unset for non-members. */
+  role?: Role;
+  /** GROUP, CHANNEL or TRIBE. */
+  type?: ConversationType;
+  /** Channels only: whether posts show their author. */
+  signatures?: boolean;
+  /**
+   * Whether the conversation is large. A large conversation sends events only to subscribed clients, so
+   * subscribe to it while it is on screen.
+   */
+  large?: boolean;
+  /** Set for a public chat, which non-members can read. */
+  username?: string;
+  /** For non-members of a public chat: whether clients should disable copying. */
+  protected?: boolean;
+  /** The caller's current rights. */
+  rights?: RightKind[];
+  roles?: CustomRole[];
+  /** The caller's membership. */
+  me?: GroupMember;
+  /** The number of pending join requests, capped at 100. Requires APPROVE. */
+  requests?: number;
+  /** Whether the caller must use AskToJoin to become a member. */
+  needs_approval?: boolean;
+  /** Whether the caller has a pending join request. */
+  requested?: boolean;
+  /**
+   * How long moderators can read the original text of edited or deleted messages, in milliseconds. Zero
+   * means that originals are not kept. Clients should disclose this to members.
+   */
+  originals_kept_ms?: number;
+  /** The tribe that the group belongs to, or zero. */
+  tribe_id?: number;
+  /** The minimum time between a member's messages, or zero if slow mode is off. */
+  slow_mode_seconds?: number;
+  /** Whether messages are end-to-end encrypted. */
+  encrypted?: boolean;
+  details?: ChatDetails;
+  /** The group's own member limit, or zero. The tenant gets the effective limit. */
+  max_members?: number;
+  /** Set only for the tenant. Users find the owner with Members. */
+  owner_id?: string;
+}
+
+export interface GroupActivityRequest {
+  conversation_id: number;
+  /** Returns only changes after this seq. */
+  after?: number;
+  /** Returns only changes before this seq. Zero starts at the newest. */
+  before?: number;
+}
+
+export interface GroupActivityResponse {
+  /** Up to 100 changes, newest first. */
+  items?: GroupActivity[];
+  /** Whether the range has older changes. To fetch them, set `before` to the last item's seq. */
+  more?: boolean;
+}
+
+export interface SetGroupUsernameRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The username without "@". Omit it to make the chat private. */
+  username?: string;
+}
+
+export type SetGroupUsernameResponse = Record<string, never>;
+
+/**
+ * GroupMembersRequest selects a page of members, in a stable but arbitrary order. In a channel,
+ * subscribers see only the owner and admins, and admins see up to `subscribers_shown` subscribers.
+ */
+export interface GroupMembersRequest {
+  conversation_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. The tenant can request 500. */
+  limit?: number;
+  /** Returns only the owner and admins. */
+  admins?: boolean;
+}
+
+export interface GroupMembersResponse {
+  members?: GroupMember[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface GroupMember {
+  user_id?: string;
+  role?: Role;
+  /** Unix milliseconds. */
+  joined_at?: number;
+  title?: string;
+  /**
+   * The IDs of the member's custom roles. Roles that allow no rights are visible only to the member and
+   * moderators, as are `lapsed_roles`, `restriction` and `how`.
+   */
+  roles?: number[];
+  /**
+   * Roles that the member gave up or lost by leaving. The rights that they deny stay denied until a
+   * moderator removes the role.
+   */
+  lapsed_roles?: number[];
+  restriction?: Restriction;
+  /** How the member joined. */
+  how?: AdmissionHow;
+  /** Set only by GetMembers. */
+  attributes?: MemberAttribute[];
+  /** Whether the caller outranks the member. Set only by GetMembers. */
+  outranked?: boolean;
+  /**
+   * Whether the member is a bot with access to all messages. Other bots see only commands and replies to
+   * their own messages. Clients must show this in the member list.
+   */
+  reads_messages?: boolean;
+}
+
+export interface GetGroupMembersRequest {
+  conversation_id: number;
+  user_ids?: string[];
+}
+
+export interface GetGroupMembersResponse {
+  members?: GroupMember[];
+}
+
+/**
+ * InviteRequest lists the users to add or invite. Inviting a banned user requires the BAN right, and lifts
+ * the ban.
+ */
+export interface InviteRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_ids?: string[];
+  /**
+   * Optional. The ID of another conversation that the caller shares with the users, for users whose
+   * privacy settings let only acquaintances add them. Direct conversations are detected automatically.
+   */
+  via?: number;
+}
+
+/**
+ * InviteResponse reports the result for each user. If the caller cannot see a channel's subscribers, the
+ * result does not reveal who is subscribed, has left or is banned.
+ */
+export interface InviteResponse {
+  /** Users who are now members, including existing members. */
+  user_ids?: string[];
+  /** Users that the caller cannot invite. */
+  refused?: string[];
+  /** Users who were sent an invitation. For privacy, this includes users whose settings discard it. */
+  invited?: string[];
+}
+
+export interface AddGroupMembersRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_ids?: string[];
+}
+
+export interface AddGroupMembersResponse {
+  /** The users who were not members before. */
+  user_ids?: string[];
+}
+
+export interface JoinedGroupsRequest {
+  user_id: string;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum is 100. */
+  limit?: number;
+}
+
+export interface JoinedGroupsResponse {
+  /** A page can be short or empty even if more follow. */
+  groups?: JoinedGroup[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface JoinedGroup {
+  conversation_id?: number;
+  name?: string;
+}
+
+/**
+ * InviteAllRequest invites the members of the conversation `via`, one page per call. The caller must be a
+ * member of `via`, and needs the APPROVE right there if it has more members than a single Invite call
+ * accepts. Banned users are skipped.
+ */
+export interface InviteAllRequest {
+  conversation_id: number;
+  request_id?: string;
+  via?: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface InviteAllResponse {
+  /** See InviteResponse for `user_ids`, `refused` and `invited`. */
+  user_ids?: string[];
+  refused?: string[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+  invited?: string[];
+}
+
+export interface AddedByRequest {
+  user_id?: string;
+}
+
+export interface AddedByResponse {
+  /** Limited to the 500 most recent. */
+  conversation_ids?: number[];
+}
+
+export type InvitationsRequest = Record<string, never>;
+
+/** InvitationsResponse lists the invitations, sorted by conversation ID. */
+export interface InvitationsResponse {
+  invitations?: Invitation[];
+}
+
+export interface DeclineInvitationRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type DeclineInvitationResponse = Record<string, never>;
+
+export interface JoinRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Optional. An invite link token. */
+  link?: string;
+}
+
+export type JoinResponse = Record<string, never>;
+
+export interface LeaveRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type LeaveResponse = Record<string, never>;
+
+/**
+ * RemoveRequest removes and bans a user. The ban lasts until it expires, or until a member with the BAN
+ * right invites or unbans the user. Users who have already left can also be banned.
+ */
+export interface RemoveRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /**
+   * When the ban expires, in Unix milliseconds. The ban is permanent if this is unset, less than 30
+   * seconds away or more than 366 days away. The tenant can set any time.
+   */
+  until?: number;
+  /**
+   * Also deletes all of the user's messages, asynchronously. Their reactions and votes are kept. Requires
+   * the DELETE_MESSAGES right.
+   */
+  delete_messages?: boolean;
+  /** Removes a current member without banning them, so that they can join again. */
+  no_ban?: boolean;
+}
+
+export type RemoveResponse = Record<string, never>;
+
+export interface BansRequest {
+  conversation_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+}
+
+export interface BansResponse {
+  users?: BannedUser[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface BannedUser {
+  user_id?: string;
+  /** The ID of the user who issued the ban. */
+  by?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  /** When the ban expires, in Unix milliseconds. Zero means never. */
+  until?: number;
+}
+
+export interface UnbanRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+}
+
+export type UnbanResponse = Record<string, never>;
+
+/** SetRoleRequest promotes or demotes a member. Setting `role` to OWNER transfers ownership. */
+export interface SetRoleRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  role?: Role;
+}
+
+export type SetRoleResponse = Record<string, never>;
+
+/**
+ * ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
+ * every right that the change grants or removes.
+ */
+export interface ChangeGroupRequest {
+  conversation_id: number;
+  request_id?: string;
+  name?: string;
+  /** The ref of an image that the caller has uploaded, or empty to remove the photo. Not for tribes. */
+  photo?: string;
+  announcement?: string;
+  permissions?: Permissions;
+  history_hidden?: boolean;
+  join_rule?: JoinRule;
+  /** Clears `permissions.withheld`. */
+  withhold_nothing?: boolean;
+  /**
+   * Groups only. The minimum time between a member's messages, up to 3,600. Zero turns off slow mode. Admins
+   * and other moderators are exempt. A message that is sent too early fails with `slow_mode_wait`.
+   */
+  slow_mode_seconds?: number;
+  details?: ChatDetails;
+  /** As in CreateGroupRequest. Lowering it removes no members. */
+  max_members?: number;
+}
+
+export type ChangeGroupResponse = Record<string, never>;
+
+/**
+ * DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
+ * to the history that they could see before.
+ */
+export interface DissolveRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type DissolveResponse = Record<string, never>;
+
+/** GroupCreated is the first event of a group. */
+export interface GroupCreated {
+  name?: string;
+}
+
+/** MemberJoined is sent to members when a user joins. It is not sent in channels or large conversations. */
+export interface MemberJoined {
+  /**
+   * The new member. The event's `by` is the user who added them, or the member if they joined on their
+   * own.
+   */
+  user_id?: string;
+}
+
+/** MemberLeft is sent when a member leaves. It is the last event that the departing member receives. */
+export interface MemberLeft {
+  user_id?: string;
+}
+
+/**
+ * MemberRemoved is sent when a moderator removes a member. It is the last event that the removed member
+ * receives.
+ */
+export interface MemberRemoved {
+  user_id?: string;
+}
+
+/**
+ * RoleChanged is sent to members when a member is promoted or demoted. Channels send AdminsChanged
+ * instead.
+ */
+export interface RoleChanged {
+  user_id?: string;
+  role?: Role;
+}
+
+/**
+ * GroupChanged is sent to members when the name, announcement or settings change. It contains all current
+ * values.
+ */
+export interface GroupChanged {
+  name?: string;
+  /** Set while the chat is public. */
+  username?: string;
+  announcement?: string;
+  permissions?: Permissions;
+  history_hidden?: boolean;
+  join_rule?: JoinRule;
+  /** Zero means that slow mode is off. */
+  slow_mode_seconds?: number;
+  details?: ChatDetails;
+  max_members?: number;
+}
+
+/**
+ * GroupPhotoChanged is sent to members when the photo is set or removed. Groups.Get and Dialogs.Sync return
+ * the new photo.
+ */
+export type GroupPhotoChanged = Record<string, never>;
+
+/** GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event. */
+export type GroupDissolved = Record<string, never>;
+
+/** MembersJoined is sent instead of MemberJoined when several users are added at once. */
+export interface MembersJoined {
+  user_ids?: string[];
+}
+
+/** InvitationReceived is sent to a user when they are invited to a conversation. */
+export interface InvitationReceived {
+  invitation?: Invitation;
+}
+
+/**
+ * InvitationEnded is sent to a user when their invitation is accepted, declined, canceled or expires, or
+ * when they block its sender.
+ */
+export interface InvitationEnded {
+  conversation_id?: number;
+}
+
+/** An Invitation is a user's pending invitation to a conversation. */
+export interface Invitation {
+  conversation_id?: number;
+  /** The user ID of the most recent inviter. */
+  by?: string;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+export interface SetDiscreetRequest {
+  conversation_id: number;
+  request_id?: string;
+  on?: boolean;
+}
+
+export type SetDiscreetResponse = Record<string, never>;
+
+export interface SetProtectedRequest {
+  conversation_id: number;
+  request_id?: string;
+  on?: boolean;
+}
+
+export interface SetProtectedResponse {
+  /** Whether the conversation is now protected. It remains true while the peer has protection on. */
+  protected?: boolean;
+}
+
+/** ProtectionChanged is sent to a conversation's members when a member turns content protection on or off. */
+export interface ProtectionChanged {
+  /** The value that the member set. */
+  on?: boolean;
+  /** Whether the conversation is protected now. */
+  protected?: boolean;
+}
+
+/** RoomInfo contains the details of a room that all occupants can see. */
+export interface RoomInfo {
+  conversation_id?: number;
+  name?: string;
+  announcement?: string;
+  /** The maximum number of occupants. Admins and the owner can enter a full room. */
+  seats?: number;
+  /** If true, only the owner, admins and allowlisted users can send messages. */
+  muted_all?: boolean;
+  details?: ChatDetails;
+}
+
+/** CreateRoomRequest requires a request_id, from which the room's ID is derived. */
+export interface CreateRoomRequest {
+  request_id: string;
+  name?: string;
+  announcement?: string;
+  /** The maximum number of occupants, at least 2. Zero means the policy's limit. */
+  seats?: number;
+  details?: ChatDetails;
+}
+
+export interface CreateRoomResponse {
+  conversation_id?: number;
+}
+
+export interface GetRoomRequest {
+  conversation_id: number;
+}
+
+export interface GetRoomResponse {
+  room?: RoomInfo;
+  /** The current number of occupants. */
+  people?: number;
+  /** The caller's status. */
+  status?: RoomStatusKind;
+  /** When the caller's mute expires, in Unix milliseconds. Zero if there is no timed mute. */
+  until?: number;
+  /** The role offered to the caller, if any. */
+  offered?: RoomStatusKind;
+  /** Set only for the tenant. */
+  owner_id?: string;
+  /** Unix milliseconds. Set only for the tenant. */
+  created_at?: number;
+}
+
+/** ChangeRoomRequest changes only the fields that are set. */
+export interface ChangeRoomRequest {
+  conversation_id: number;
+  request_id?: string;
+  name?: string;
+  announcement?: string;
+  /** As in CreateRoomRequest. Lowering it does not remove occupants. */
+  seats?: number;
+  muted_all?: boolean;
+  details?: ChatDetails;
+}
+
+export type ChangeRoomResponse = Record<string, never>;
+
+export interface DissolveRoomRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type DissolveRoomResponse = Record<string, never>;
+
+export interface OwnRoomsRequest {
+  /** The cursor from the previous page. Empty for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum is 20. */
+  limit?: number;
+}
+
+export interface OwnRoomsResponse {
+  rooms?: GetRoomResponse[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+/** When a room is busy or a connection is slow, low-priority messages are rejected or dropped first. */
+export type SendToRoomRequestPriority =
+  /** Normal. */
+  | 'PRIORITY_UNSPECIFIED'
+  | 'LOW'
+  /** Only for admins and server keys. */
+  | 'HIGH';
+
+export interface SendToRoomRequest {
+  conversation_id: number;
+  content?: Content;
+  priority?: SendToRoomRequestPriority;
+}
+
+export type SendToRoomResponse = Record<string, never>;
+
+export interface RoomPeopleRequest {
+  conversation_id: number;
+  /** The cursor from the previous page. Empty for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum is 100. */
+  limit?: number;
+}
+
+export interface RoomPeopleResponse {
+  /** Statuses other than ADMIN and OWNER are visible only to admins and the owner. */
+  people?: RoomStatus[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+  /** The total number of occupants, including hidden ones. */
+  count?: number;
+}
+
+export interface SetRoomStatusRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** KIND_UNSPECIFIED clears the status. */
+  kind?: RoomStatusKind;
+  /** For MUTED, the duration, up to 366 days. Zero mutes indefinitely. */
+  seconds?: number;
+  /** For MUTED, the exact end in Unix milliseconds, instead of `seconds`. Only the tenant can set it. */
+  until?: number;
+}
+
+export type SetRoomStatusResponse = Record<string, never>;
+
+export interface AnswerRoomOfferRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The offered role to accept it, or KIND_UNSPECIFIED to decline. */
+  accept?: RoomStatusKind;
+}
+
+export type AnswerRoomOfferResponse = Record<string, never>;
+
+export interface RoomStatusesRequest {
+  conversation_id: number;
+  /** The cursor from the previous page. Empty for the first page. */
+  cursor?: string;
+  /** The page size. Defaults to the policy's maximum. */
+  limit?: number;
+}
+
+export interface RoomStatusesResponse {
+  people?: RoomStatus[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface SetRoomAttributeRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** 1 to 128 characters, without control characters. */
+  key?: string;
+  /** Up to 4,096 characters. An empty value deletes the attribute. */
+  value?: string;
+}
+
+export type SetRoomAttributeResponse = Record<string, never>;
+
+export interface RoomAttributesRequest {
+  conversation_id: number;
+  /** The cursor from the previous page. Empty for the first page. */
+  cursor?: string;
+}
+
+export interface RoomAttributesResponse {
+  attributes?: RoomAttribute[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+/** RoomMessage delivers a message to a room's current occupants. It cannot be retrieved later. */
+export interface RoomMessage {
+  /** The sender. Empty if the app's backend sent the message. */
+  user_id?: string;
+  content?: Content;
+  priority?: SendToRoomRequestPriority;
+  /** The sender's role, if they are an admin or the owner. */
+  role?: Role;
+}
+
+/**
+ * RoomOccupancy is sent to a room's occupants when users enter or leave, at most once per second. It
+ * contains only counts; call Rooms.People for the list.
+ */
+export interface RoomOccupancy {
+  /** The current number of occupants. */
+  people?: number;
+  /** The number of users who entered since the previous RoomOccupancy. */
+  came?: number;
+  /** The number of users who left since the previous RoomOccupancy. */
+  went?: number;
+}
+
+/** RoomChanged is sent to a room's occupants when its details change. */
+export interface RoomChanged {
+  room?: RoomInfo;
+}
+
+/**
+ * RoomAttributeSet is sent to a room's occupants when an attribute changes. An empty value means that it
+ * was deleted.
+ */
+export interface RoomAttributeSet {
+  key?: string;
+  value?: string;
+}
+
+/** RoomStatusChanged is sent to an occupant when their own status changes or they are offered a role. */
+export interface RoomStatusChanged {
+  kind?: RoomStatusKind;
+  /** As in RoomStatus. */
+  until?: number;
+  offered?: RoomStatusKind;
+}
+
+export type RoomStatusKind =
+  | 'KIND_UNSPECIFIED'
+  | 'BANNED'
+  | 'MUTED'
+  /** Allowlisted: can send messages even if `muted_all` is set. */
+  | 'ALLOWED'
+  | 'ADMIN'
+  | 'OWNER';
+
+/**
+ * A RoomStatus is a user's role or restriction in a room. It persists after the user leaves. Each user has
+ * at most one.
+ */
+export interface RoomStatus {
+  user_id?: string;
+  kind?: RoomStatusKind;
+  /** For MUTED, when the mute expires, in Unix milliseconds. Zero means never. */
+  until?: number;
+  /** Unix milliseconds. */
+  since?: number;
+  /** ADMIN or OWNER, if the user has a pending offer of that role. */
+  offered?: RoomStatusKind;
+}
+
+/** A RoomAttribute is an app-defined key-value pair on a room. */
+export interface RoomAttribute {
+  key?: string;
+  value?: string;
+}
+
+export interface OpenSavedMessagesRequest {
+  request_id?: string;
+}
+
+export interface OpenSavedMessagesResponse {
+  /** The same for every call and device. */
+  conversation_id?: number;
+}
+
+/** An AlbumView is an album as the caller sees it. */
+export interface AlbumView {
+  /** The seq of the album's post. */
+  seq?: number;
+  title?: string;
+  /** The creator's user ID. Empty if their account was erased. */
+  by?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  /** Whether other members can add items. */
+  shared?: boolean;
+  /** The seq of the related post. Zero if there is none or the caller cannot read it. */
+  about?: number;
+  /**
+   * The number of items, excluding items hidden by a removal request. It can include items that the caller
+   * cannot see for other reasons, such as a block.
+   */
+  items?: number;
+  /** Up to 6 items: the cover, then the newest items. */
+  preview?: AlbumItemView[];
+  /** Whether the caller can add items. */
+  may_add?: boolean;
+  /** The number of hidden items that the caller uploaded or moderates. */
+  pending_removal?: number;
+  /**
+   * Whether the album appears on the tribe's public web pages when those are enabled. Clients should warn
+   * users about this before they add items.
+   */
+  on_web?: boolean;
+}
+
+/** An AlbumItemView is an image or a video in an album. */
+export interface AlbumItemView {
+  id?: number;
+  item?: AlbumItem;
+  caption?: string;
+  /** The uploader's user ID. */
+  by?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  may_remove?: boolean;
+  /** Whether a removal request hides the item from everyone but its uploader and moderators. */
+  hidden?: boolean;
+}
+
+export interface CreateAlbumRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Up to 100 characters. */
+  title?: string;
+  /** Who can see the album. See SendRequest.readers. */
+  readers?: Readers;
+  /** Lets every member who can read the album add items. Available only in tribes. */
+  shared?: boolean;
+  /** Optional. The seq of a related post, such as a meetup. */
+  about?: number;
+}
+
+export interface CreateAlbumResponse {
+  /** The seq of the album's post. */
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/** ChangeAlbumRequest changes only the fields that are set. */
+export interface ChangeAlbumRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  title?: string;
+  shared?: boolean;
+  /** The ID of the cover item. Zero uses the newest item. */
+  cover_id?: number;
+}
+
+export type ChangeAlbumResponse = Record<string, never>;
+
+export interface ListAlbumsRequest {
+  conversation_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum is 12. */
+  limit?: number;
+  /** If set, returns only albums related to the post with this seq. */
+  about?: number;
+}
+
+/**
+ * ListAlbumsResponse is a page of albums. A page can be short or empty; keep paging until `cursor` is
+ * empty.
+ */
+export interface ListAlbumsResponse {
+  albums?: AlbumView[];
+  cursor?: string;
+}
+
+export interface GetAlbumRequest {
+  conversation_id: number;
+  seq?: number;
+}
+
+export interface GetAlbumResponse {
+  album?: AlbumView;
+}
+
+export interface AlbumItemsRequest {
+  conversation_id: number;
+  seq?: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum is 60. */
+  limit?: number;
+  /** Returns only hidden items that the caller uploaded or moderates. */
+  pending_removal?: boolean;
+}
+
+/**
+ * AlbumItemsResponse is a page of items. A page can be short or empty; keep paging until `cursor` is
+ * empty.
+ */
+export interface AlbumItemsResponse {
+  items?: AlbumItemView[];
+  cursor?: string;
+}
+
+export interface AddToAlbumRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** 1 to 10 items, each with an optional caption of up to 300 characters. */
+  items?: AlbumItem[];
+}
+
+export interface AddToAlbumResponse {
+  item_ids?: number[];
+}
+
+export interface CaptionAlbumItemRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  item_id?: number;
+  caption?: string;
+}
+
+export type CaptionAlbumItemResponse = Record<string, never>;
+
+export interface RemoveAlbumItemRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  item_id?: number;
+}
+
+export type RemoveAlbumItemResponse = Record<string, never>;
+
+/** AlbumChanged is sent when an album or its items change. Clients should refetch the album. */
+export interface AlbumChanged {
+  /** The seq of the album's post. */
+  seq?: number;
+}
+
+export interface SetFavouriteRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+  /** True adds or moves the favorite, and false removes it. */
+  on?: boolean;
+  /** An optional folder name of up to 32 characters. */
+  folder?: string;
+}
+
+export type SetFavouriteResponse = Record<string, never>;
+
+export type ListFavouritesRequest = Record<string, never>;
+
+export interface ListFavouritesResponse {
+  favourites?: Favourite[];
+}
+
+export interface RecordBrowsingRequest {
+  conversation_id?: number;
+  /** The seq of the post, or zero for the tribe or page itself. */
+  seq?: number;
+}
+
+export type RecordBrowsingResponse = Record<string, never>;
+
+export type ListBrowsedRequest = Record<string, never>;
+
+export interface ListBrowsedResponse {
+  records?: BrowsingRecord[];
+  paused?: boolean;
+}
+
+export interface PauseBrowsingRequest {
+  request_id?: string;
+  paused?: boolean;
+}
+
+export type PauseBrowsingResponse = Record<string, never>;
+
+export interface DeleteBrowsedRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** Delete all records; the other fields are ignored. */
+  all?: boolean;
+}
+
+export type DeleteBrowsedResponse = Record<string, never>;
+
+/**
+ * FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
+ * Favourites.List to get the new state.
+ */
+export type FavouritesChanged = Record<string, never>;
+
+/** A Favourite is a reference to a post that the user has saved. */
+export interface Favourite {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  folder?: string;
+}
+
+/** A BrowsingRecord is a reference to a post or tribe that the user has viewed. */
+export interface BrowsingRecord {
+  conversation_id?: number;
+  /** The seq of the post, or zero for the tribe or page itself. */
+  seq?: number;
+  /** The time of the most recent view, in Unix milliseconds. */
+  at?: number;
+}
+
+/** A CommentItem is a comment as the caller sees it. */
+export interface CommentItem {
+  /** The comment's seq in the thread. */
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** The author's user ID. */
+  by?: string;
+  /**
+   * The comment's content. A deleted or hidden comment that has replies is returned as a placeholder
+   * without `content`, `at` or `by`.
+   */
+  content?: Content;
+  /** Unix milliseconds. Zero if never edited. */
+  edited_at?: number;
+  /** The seq of the top-level comment that this reply belongs to. Zero for a top-level comment. */
+  parent?: number;
+  /** The ID of the user being replied to. Empty if the caller cannot read their comment. */
+  answers?: string;
+  /** The number of replies, including replies hidden from the caller. */
+  replies?: number;
+  likes?: number;
+  /** Whether the caller liked the comment. */
+  liked?: boolean;
+  /** See MessageSent.forwarded. Clients must display it. */
+  forwarded?: Forwarded;
+  /** See MessageSent.generated. Clients must display it. */
+  generated?: Generated;
+}
+
+/**
+ * ListCommentsResponse is a page of comments. A page can be short or empty; keep paging until `cursor` is
+ * empty.
+ */
+export interface ListCommentsResponse {
+  comments?: CommentItem[];
+  cursor?: string;
+  /** The thread's conversation ID. Zero if there are no comments; call Open to get it. */
+  thread_id?: number;
+  /** The number of comments in the thread, including replies. */
+  total?: number;
+  /** Why the caller cannot comment. Absent if commenting is allowed. */
+  comment_error?: ErrorInfo;
+  /** Whether the caller can delete other users' comments. */
+  deletes?: boolean;
+}
+
+/** A PostItem is a post as the caller sees it. */
+export interface PostItem {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** The author's user ID. Empty if their account was erased or the app sent the post. */
+  by?: string;
+  /** The author's rank in the tribe. Visible only to members. */
+  role?: Role;
+  content?: Content;
+  /** Unix milliseconds. Zero if never edited. */
+  edited_at?: number;
+  /** The post's audience. Only the author sees the list of chosen users. */
+  readers?: Readers;
+  likes?: number;
+  /** Whether the caller liked the post. */
+  liked?: boolean;
+  /** The number of comments, including comments hidden from the caller. */
+  comments?: number;
+  /** Up to 2 recent comments, oldest first. */
+  latest?: CommentItem[];
+  comments_closed?: boolean;
+  /** For a post on a page, the owner's user ID. */
+  page_of?: string;
+  /** For a post in a tribe, the tribe's name. */
+  tribe?: string;
+  /**
+   * The number of unique viewers (see Posts.View), or zero if there are fewer than 5. Counts above 500 are
+   * estimates, accurate to about 5%.
+   */
+  views?: number;
+  /** See MessageSent.forwarded. Clients must display it. */
+  forwarded?: Forwarded;
+  /** See MessageSent.generated. Clients must display it. */
+  generated?: Generated;
+  /** Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>. */
+  on_web?: boolean;
+}
+
+/**
+ * ListPostsResponse is a page of posts. A page can be short or empty; keep paging until `cursor` is empty.
+ * The list is empty if the conversation does not exist or the caller cannot read it.
+ */
+export interface ListPostsResponse {
+  posts?: PostItem[];
+  cursor?: string;
+}
+
+export interface OpenThreadRequest {
+  /** The ID of the tribe or page. */
+  conversation_id: number;
+  /** The post's seq. */
+  seq?: number;
+}
+
+export interface OpenThreadResponse {
+  conversation_id?: number;
+}
+
+export type ListCommentsRequestOrder =
+  /** Defaults to OLDEST. */
+  | 'ORDER_UNSPECIFIED'
+  | 'OLDEST'
+  | 'LATEST'
+  /** Most likes and replies first. Lists of replies are sorted as with OLDEST. */
+  | 'HOT';
+
+/**
+ * ListCommentsRequest selects a page of comments. New comments do not shift later pages. With HOT, a
+ * comment that receives a like or reply between requests can be skipped or repeated.
+ */
+export interface ListCommentsRequest {
+  /** The ID of the tribe or page. */
+  conversation_id: number;
+  /** The post's seq. */
+  seq?: number;
+  /** If set, lists the replies to the comment with this seq. */
+  parent?: number;
+  order?: ListCommentsRequestOrder;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size, up to 100. Defaults to 20. */
+  limit?: number;
+  /**
+   * The seq of a comment to start at, for deep links. If it is a reply and `parent` is not set, the page
+   * starts at its top-level comment. Applies only with OLDEST and no cursor, and is ignored if the caller
+   * cannot read the comment.
+   */
+  from?: number;
+}
+
+/** ThreadOpened is the first event of a thread. It is not delivered to clients. */
+export type ThreadOpened = Record<string, never>;
+
+/**
+ * Commented is sent to a thread's subscribers when comments are added, edited or deleted, at most once per
+ * second.
+ */
+export interface Commented {
+  /** The number of comments in the thread, including replies. */
+  total?: number;
+  /**
+   * Whether the thread is too active, or its audience too large, for automatic reloading. If true, show
+   * the number of new comments and load them only when the user asks.
+   */
+  busy?: boolean;
+}
+
+export type ActivityRequest = Record<string, never>;
+
+export interface ActivityResponse {
+  notices?: PostNotice[];
+}
+
+/**
+ * MarkActivitySeenRequest selects the notices to mark as read. Set `conversation_id` and `seq` for one
+ * post, only `conversation_id` for notices about the tribe itself, or neither for all notices.
+ */
+export interface MarkActivitySeenRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+}
+
+export type MarkActivitySeenResponse = Record<string, never>;
+
+export type ListPersonNoticesRequest = Record<string, never>;
+
+export interface ListPersonNoticesResponse {
+  /** Newest first. */
+  notices?: PersonNotice[];
+}
+
+export interface MarkPersonNoticesSeenRequest {
+  request_id?: string;
+  /** The highest `seq` that the user has seen. Zero marks all notices. */
+  through?: number;
+}
+
+export type MarkPersonNoticesSeenResponse = Record<string, never>;
+
+/**
+ * PersonNoticesChanged is sent to a user's devices when a notice about a person is added, read or deleted.
+ * Refetch the list with Notices.ListPeople.
+ */
+export interface PersonNoticesChanged {
+  /** The kind of the new notice, if one was added. */
+  added?: PersonNoticeKind;
+}
+
+export type PersonNoticeKind =
+  | 'KIND_UNSPECIFIED'
+  /** The person sent the user a friend request. */
+  | 'FRIEND_REQUEST'
+  /** The person accepted the user's friend request. */
+  | 'FRIEND_ACCEPTED'
+  /** The user's rules accepted the person's request automatically. */
+  | 'NEW_FRIEND'
+  /** The person asked to follow the user. */
+  | 'FOLLOW_REQUEST'
+  /** The person followed the user without needing approval. */
+  | 'NEW_FOLLOWER'
+  /** The person is in the user's address book, and has signed up. */
+  | 'CONTACT_JOINED';
+
+/**
+ * A PersonNotice reports an action by a friend, follower or contact. It is deleted when the request or
+ * relationship ends, or when the user blocks that person.
+ */
+export interface PersonNotice {
+  /** What happened. */
+  kind?: PersonNoticeKind;
+  /** The person. */
+  user_id?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  /** True until Notices.MarkPeopleSeen. */
+  unread?: boolean;
+  /** The seq of the PersonNoticesChanged event that announced the notice. */
+  seq?: number;
+}
+
+/**
+ * ActivityChanged is sent to a user's devices when a notice is created, updated or withdrawn, or when
+ * notices are marked as read.
+ */
+export interface ActivityChanged {
+  /** Number of unread notices. */
+  unread?: number;
+  /** The changed notice. Unset if notices were marked as read. */
+  notice?: PostNotice;
+}
+
+export type PostNoticeWhy =
+  | 'WHY_UNSPECIFIED'
+  /** The user's post received a comment. */
+  | 'COMMENTED'
+  /** The user's comment received a reply. */
+  | 'REPLIED'
+  /** The user was mentioned in the post or a comment. */
+  | 'MENTIONED'
+  /** The user moved from a meetup's waitlist to a seat. */
+  | 'SEATED'
+  /** The organizer removed the user from a meetup. */
+  | 'REMOVED_BY_ORGANISER'
+  /** A meetup's time or location changed. */
+  | 'RESCHEDULED'
+  /** A meetup was canceled. Its post may have been deleted. */
+  | 'CANCELLED'
+  /** A meetup starts in one day. */
+  | 'TOMORROW'
+  /** A meetup starts in one hour. */
+  | 'IN_AN_HOUR'
+  /** A removal request has hidden one of the user's album items. */
+  | 'REMOVAL_REQUESTED'
+  /** The tribe has a join request for the user to review. */
+  | 'ASKED_TO_JOIN'
+  /** The tribe has a report for the user to review. */
+  | 'REPORTED'
+  /** The tribe was dissolved, and may still be in its grace period. */
+  | 'DISSOLVED';
+
+/** A Cause is one of the actions that a notice aggregates. */
+export interface PostNoticeCause {
+  why?: PostNoticeWhy;
+  comment?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** A short hash of the acting user, set if blocking them should withdraw the cause. */
+  mark?: number;
+}
+
+/**
+ * A PostNotice is an entry in a user's activity list. There is one notice per post, per meetup date and
+ * per kind of tribe activity. It does not identify who caused it; fetch the post and its comments for
+ * details.
+ */
+export interface PostNotice {
+  /** The ID of the tribe or page. */
+  conversation_id?: number;
+  /** The post's seq. Zero if the notice is about the tribe itself. */
+  seq?: number;
+  why?: PostNoticeWhy;
+  /** Unix milliseconds. */
+  at?: number;
+  unread?: boolean;
+  /** The number of the meetup date, or zero. */
+  date?: number;
+  /** The comment's seq in its thread, or zero. */
+  comment?: number;
+  /** Whether the notice no longer applies. List omits withdrawn notices. */
+  withdrawn?: boolean;
+  /** `causes` and `alert_at` are internal, and are never sent to clients. */
+  causes?: PostNoticeCause[];
+  /** The time of the latest or next scheduled alert, in Unix milliseconds. */
+  alert_at?: number;
+}
+
+export type AttendanceState =
+  /** The user has not responded. */
+  | 'STATE_UNSPECIFIED'
+  /** The user has a seat. */
+  | 'GOING'
+  | 'WAITING'
+  | 'MAYBE'
+  | 'NOT_GOING'
+  | 'REMOVED_BY_ORGANISER';
+
+/** Attendance is a user's RSVP for one date of a meetup. */
+export interface Attendance {
+  state?: AttendanceState;
+  guests?: number;
+  /** Whether the RSVP is visible only to the organizer. */
+  unlisted?: boolean;
+  /**
+   * The user's position on the waitlist, starting at 1. In lists of dates, positions greater than 30 are
+   * returned as 0.
+   */
+  place?: number;
+  /** The check-in code, such as "17-K7QM". Set only if the user has a seat. */
+  code?: string;
+  arrived?: boolean;
+}
+
+/** A MeetupItem is one date of a meetup as the caller sees it. */
+export interface MeetupItem {
+  conversation_id?: number;
+  /** The post's seq. */
+  seq?: number;
+  /** The number of this date, starting at 1. */
+  date?: number;
+  /** The meetup's total number of dates. */
+  dates?: number;
+  /** The tribe's name. */
+  tribe?: string;
+  /** The organizer's user ID. Empty if their account was erased. */
+  by?: string;
+  title?: string;
+  description?: string;
+  /** Unix milliseconds. */
+  starts_at?: number;
+  /** Unix milliseconds. */
+  ends_at?: number;
+  /** An IANA time zone, such as "Europe/Berlin". */
+  zone?: string;
+  /** The canonical RRULE, such as "FREQ=MONTHLY;COUNT=6;BYDAY=+2TU". Empty for a single date. */
+  recurrence?: string;
+  cancelled?: boolean;
+  /**
+   * The approximate location, as a hexadecimal H3 cell of resolution 8. Empty if it is not set, or if the
+   * organizer is a minor who does not know the caller.
+   */
+  area?: string;
+  /** Visible only to the organizer and to users with a seat for an upcoming date. */
+  address?: string;
+  has_address?: boolean;
+  /** The capacity. Zero means unlimited. */
+  seats?: number;
+  /** The maximum number of guests per attendee. */
+  guests?: number;
+  /** The number of seats taken, including guests. */
+  going?: number;
+  /** The number of users on the waitlist, excluding guests. */
+  waiting?: number;
+  maybe?: number;
+  /** The number checked in, including guests. Visible only to the organizer. */
+  arrived?: number;
+  /** The caller's RSVP. */
+  mine?: Attendance;
+  /** Whether the caller is a member of the tribe. Only members can RSVP. */
+  member?: boolean;
+  /** Whether the caller is the organizer. */
+  organises?: boolean;
+  may_cancel?: boolean;
+  /** Increases each time the meetup changes. */
+  revision?: number;
+  /** Unix milliseconds. */
+  changed_at?: number;
+}
+
+export interface CreateMeetupRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** One line of up to 100 characters. */
+  title?: string;
+  /** Up to 1,000 characters. */
+  description?: string;
+  /**
+   * The local start time in `zone`, such as "2027-03-14T19:30", at most two years ahead. A time skipped by
+   * a daylight saving change is rejected, and a repeated time means its first occurrence.
+   */
+  starts?: string;
+  /** The local end time, in the same format as `starts` and at most 14 days later. */
+  ends?: string;
+  /** An IANA time zone, such as "Europe/Berlin" or "UTC". */
+  zone?: string;
+  /**
+   * An RRULE value (RFC 5545, section 3.3.10) of up to 128 bytes, such as "FREQ=WEEKLY;INTERVAL=2;COUNT=6"
+   * or "FREQ=MONTHLY;BYDAY=2TU;COUNT=6". Leave it empty for a single date. FREQ must be DAILY, WEEKLY or
+   * MONTHLY. The other supported parts are INTERVAL, COUNT, UNTIL, BYDAY, BYMONTHDAY and WKST. The rule
+   * must produce 2 to 53 dates within 366 days, the first of which is `starts`. All dates have the same
+   * local start time and duration.
+   */
+  recurrence?: string;
+  /** The approximate location, as a hexadecimal H3 cell of resolution 8. Shown to the post's readers. */
+  area?: string;
+  /** A street address or URL of up to 300 characters. Shown only to users with a seat. */
+  address?: string;
+  /** The capacity, up to 100,000, not counting the organizer. Zero means unlimited. */
+  seats?: number;
+  /** The maximum number of guests per attendee: up to 10, and less than `seats`. */
+  guests?: number;
+  readers?: Readers;
+}
+
+export interface CreateMeetupResponse {
+  seq?: number;
+}
+
+export interface GetMeetupRequest {
+  conversation_id: number;
+  seq?: number;
+  /** The date's number. Zero selects the next date that is not over or canceled, or else the last date. */
+  date?: number;
+}
+
+export interface GetMeetupResponse {
+  meetup?: MeetupItem;
+}
+
+export interface ListMeetupsRequest {
+  conversation_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size, up to 50. Defaults to 20. */
+  limit?: number;
+  /** If set, returns only this meetup's dates, including past dates. */
+  seq?: number;
+  /** Returns only dates that the caller organizes or has a GOING, MAYBE or WAITING RSVP for. */
+  mine?: boolean;
+  /** Also returns dates that ended within `attendance_ttl`. */
+  recent?: boolean;
+  /** Returns only each meetup's first date that is not over or canceled. */
+  once?: boolean;
+}
+
+/** ListMeetupsResponse is empty if the tribe does not exist or the caller cannot read it. */
+export interface ListMeetupsResponse {
+  meetups?: MeetupItem[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export type MyMeetupsRequest = Record<string, never>;
+
+export interface MyMeetupsResponse {
+  meetups?: MeetupItem[];
+}
+
+/**
+ * ChangeMeetupRequest changes only the fields that are set; an empty string clears a field. See
+ * CreateMeetupRequest for the formats and limits.
+ */
+export interface ChangeMeetupRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  title?: string;
+  description?: string;
+  area?: string;
+  address?: string;
+  seats?: number;
+  /** A lower limit applies to waitlisted users, but not to seats already reserved. */
+  guests?: number;
+}
+
+export type ChangeMeetupResponse = Record<string, never>;
+
+export interface MoveMeetupRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The date's number. Defaults to 1. */
+  date?: number;
+  /** A local time in the meetup's time zone. See CreateMeetupRequest.starts. */
+  starts?: string;
+  ends?: string;
+}
+
+export type MoveMeetupResponse = Record<string, never>;
+
+export interface CancelMeetupRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The date's number. Zero means all dates that have not ended. */
+  date?: number;
+}
+
+export type CancelMeetupResponse = Record<string, never>;
+
+export interface AnswerMeetupRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The date's number. Defaults to 1. */
+  date?: number;
+  /** GOING, MAYBE or NOT_GOING. Leave unset to withdraw the RSVP. */
+  state?: AttendanceState;
+  /** The number of guests. Allowed only with GOING. */
+  guests?: number;
+  /** Hides the RSVP from everyone except the organizer. */
+  unlisted?: boolean;
+}
+
+/** AnswerMeetupResponse contains the resulting RSVP. Call Get for the check-in code and the address. */
+export interface AnswerMeetupResponse {
+  mine?: Attendance;
+}
+
+export interface MeetupAttendeesRequest {
+  conversation_id: number;
+  seq?: number;
+  /** The date's number. Defaults to 1. */
+  date?: number;
+  /** The default is GOING. */
+  state?: AttendanceState;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size, up to 100. */
+  limit?: number;
+}
+
+/**
+ * MeetupAttendeesResponse is a page of attendees. A page can be short or empty; keep paging until `cursor`
+ * is empty.
+ */
+export interface MeetupAttendeesResponse {
+  people?: Attendee[];
+  cursor?: string;
+}
+
+export interface Attendee {
+  user_id?: string;
+  guests?: number;
+  /** Whether the user has checked in. Visible only to the organizer. */
+  arrived?: boolean;
+}
+
+export interface RemoveAttendeeRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The date's number. Defaults to 1. */
+  date?: number;
+  user_id?: string;
+  /** Lets a removed user RSVP again. To list removed users, call Attendees with REMOVED_BY_ORGANISER. */
+  undo?: boolean;
+}
+
+export type RemoveAttendeeResponse = Record<string, never>;
+
+/** CheckInRequest identifies the attendee by either `code` or `user_id`. */
+export interface CheckInRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The date's number. Defaults to 1. */
+  date?: number;
+  /** The check-in code. Case, spaces and hyphens are ignored. */
+  code?: string;
+  user_id?: string;
+}
+
+export interface CheckInResponse {
+  guests?: number;
+  /** True if the attendee was already checked in, which may mean that their code was copied. */
+  again?: boolean;
+  user_id?: string;
+}
+
+export interface DownloadMeetupRequest {
+  conversation_id: number;
+  seq?: number;
+  /** The date's number. Zero means all dates that have not ended. */
+  date?: number;
+}
+
+export interface DownloadMeetupResponse {
+  calendar?: string;
+}
+
+export interface OpenCalendarRequest {
+  request_id?: string;
+  /** One of the caller's tribes, for a feed of all its meetups. Zero creates a feed of Meetups.Mine. */
+  tribe_id?: number;
+}
+
+export type OpenCalendarResponse = Record<string, never>;
+
+export type ListCalendarsRequest = Record<string, never>;
+
+export interface ListCalendarsResponse {
+  calendars?: CalendarItem[];
+}
+
+export interface CalendarItem {
+  tribe_id?: number;
+  /** The feed's URL path on this server, such as "/calendar/….ics". */
+  path?: string;
+  /** When the feed was created, in Unix milliseconds. */
+  at?: number;
+}
+
+export interface CloseCalendarRequest {
+  request_id?: string;
+  tribe_id?: number;
+}
+
+export type CloseCalendarResponse = Record<string, never>;
+
+/**
+ * MeetupChanged is sent when a meetup is created, changed or canceled, and when one of its dates ends.
+ * Clients should refetch the meetup.
+ */
+export interface MeetupChanged {
+  /** The post's seq. */
+  seq?: number;
+}
+
+/**
+ * AttendanceChanged is sent to a user and to the organizer when that user's RSVP changes. Other members
+ * see the new counts the next time they fetch the meetup.
+ */
+export interface AttendanceChanged {
+  /** The post's seq. */
+  seq?: number;
+}
+
+/**
+ * CalendarsChanged is sent to a user's devices when a calendar feed is created or deleted. Call
+ * Calendars.List to refresh.
+ */
+export type CalendarsChanged = Record<string, never>;
+
+export type DiscoveryItemKind =
+  | 'KIND_UNSPECIFIED'
+  | 'TRIBE'
+  | 'CHANNEL'
+  | 'MEETUP'
+  | 'PAGE'
+  /** Posts appear only in recommendations. */
+  | 'POST'
+  | 'GROUP';
+
+/** A DiscoveryItem is a search result or a recommended item. */
+export interface DiscoveryItem {
+  kind?: DiscoveryItemKind;
+  /** For a meetup or post, the ID of its tribe. Zero for a page. */
+  conversation_id?: number;
+  /** For a meetup, its title. */
+  name?: string;
+  /** The ref of a group's or channel's photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
+  /** The first 200 characters of a tribe's or channel's description. */
+  description?: string;
+  /** Set for tribes and pages. */
+  tags?: string[];
+  /** A tribe's cover image, as in Tribes.Get. */
+  cover?: Image;
+  /** The H3 cell of a tribe's home, a page's district, or a meetup's area (by default, its tribe's home). */
+  area?: string;
+  /** The member count of a tribe, group or channel. */
+  members?: number;
+  join_rule?: JoinRule;
+  /** Set for a public group or channel, which the caller can read without joining. */
+  username?: string;
+  /** Whether the caller is a member. */
+  joined?: boolean;
+  /** The seq of the post. For a meetup, the post that announces it. */
+  seq?: number;
+  post?: PostItem;
+  /** The meetup's next date. */
+  meetup?: MeetupItem;
+  /** The page's owner. */
+  person?: PersonItem;
+}
+
+export interface DiscoverRequest {
+  /**
+   * The search terms. Each term must be a prefix of a word in the name, username, tags or description.
+   * A single letter matches only a one-letter word. Only about the first 100 words of a description are indexed.
+   */
+  words?: string;
+  /** An exact tag of a page or tribe. Meetups inherit their tribe's tags. */
+  tag?: string;
+  /**
+   * A resolution 5 H3 cell (about 17 km across), in hexadecimal. Matches items in that cell and the
+   * adjacent cells.
+   */
+  district?: string;
+  /** Omit it to search all kinds. */
+  kind?: DiscoveryItemKind;
+  /** Limits the search to groups and channels. */
+  chats_only?: boolean;
+  /** The cursor from the previous page. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum are 20. */
+  limit?: number;
+}
+
+/**
+ * DiscoverResponse is a page of results. A page can be short or empty, so keep paging until the cursor is
+ * empty. An item whose member count changes between requests may be repeated or skipped.
+ */
+export interface DiscoverResponse {
+  found?: DiscoveryItem[];
+  cursor?: string;
+}
+
+export interface RecommendRequest {
+  /** Optional. The caller's location, as a resolution 5 H3 cell in hexadecimal. */
+  district?: string;
+}
+
+export interface RecommendResponse {
+  /** Up to 20 items, interleaved by reason. */
+  recommended?: Recommendation[];
+}
+
+export type RecommendationReason =
+  | 'REASON_UNSPECIFIED'
+  /** The item shares `tag` with the caller's tribe named in `like`. */
+  | 'SHARED_TAG'
+  /** `tag` is among the caller's interests. */
+  | 'INTEREST'
+  /** The item is near the district in the request. */
+  | 'NEAR_YOU'
+  /** The item is near the home of the caller's tribe named in `like`. */
+  | 'NEAR_TRIBE'
+  /** The item has `tag`, as does the tribe named in `like`, which is in the caller's browsing history. */
+  | 'VIEWED';
+
+export interface Recommendation {
+  what?: DiscoveryItem;
+  reason?: RecommendationReason;
+  tag?: string;
+  /** The name of the tribe that led to this recommendation. */
+  like?: string;
+}
+
+export interface DismissRecommendedRequest {
+  conversation_id?: number;
+  /** The seq of a post or meetup, or zero for the whole tribe. */
+  seq?: number;
+}
+
+export type DismissRecommendedResponse = Record<string, never>;
+
+export interface SetListedPageRequest {
+  /** Up to 10 tags, each with up to 30 letters, digits, hyphens or spaces. */
+  tags?: string[];
+  /** Optional. A resolution 5 H3 cell, visible to every adult who finds the page. */
+  district?: string;
+}
+
+export type SetListedPageResponse = Record<string, never>;
+
+export type GetListedPageRequest = Record<string, never>;
+
+export interface GetListedPageResponse {
+  tags?: string[];
+  district?: string;
+}
+
+export interface ListFeedRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum is 20. */
+  limit?: number;
+}
+
+/**
+ * ListFeedResponse is a page of the feed. A page can be short or empty; keep paging until `cursor` is
+ * empty.
+ */
+export interface ListFeedResponse {
+  posts?: PostItem[];
+  cursor?: string;
+  /** The tribes and pages that these posts belong to. */
+  places?: FeedPlace[];
+  /** True if some followed pages were skipped because the feed has too many sources (usually over 1,000). */
+  partial?: boolean;
+}
+
+export interface FeedPlace {
+  conversation_id?: number;
+  /** The caller's current rights in this tribe or page. */
+  rights?: RightKind[];
+}
+
+export interface OpenPageRequest {
+  request_id?: string;
+}
+
+export interface OpenPageResponse {
+  conversation_id?: number;
+}
+
+export interface GetPageRequest {
+  user_id: string;
+}
+
+export interface GetPageResponse {
+  /** The page's ID. Zero unless the page exists and the caller owns or follows it. */
+  conversation_id?: number;
+  /** Whether the caller has a pending follow request. */
+  asked?: boolean;
+}
+
+export interface FollowRequest {
+  request_id?: string;
+  user_id: string;
+  /**
+   * Optional. The ID of a group that the caller shares with the user, whose privacy settings may allow
+   * more to acquaintances.
+   */
+  conversation_id?: number;
+}
+
+export interface FollowResponse {
+  /** The page's ID. Zero if a follow request was sent instead. */
+  conversation_id?: number;
+}
+
+export interface UnfollowRequest {
+  request_id?: string;
+  user_id: string;
+}
+
+export type UnfollowResponse = Record<string, never>;
+
+export interface ListFollowRequestsRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+}
+
+export interface ListFollowRequestsResponse {
+  /** In a stable but arbitrary order. */
+  people?: PendingFollower[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface AcceptFollowerRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export type AcceptFollowerResponse = Record<string, never>;
+
+export interface DeclineFollowerRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export type DeclineFollowerResponse = Record<string, never>;
+
+export interface RemoveFollowerRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export type RemoveFollowerResponse = Record<string, never>;
+
+export interface ListFollowersRequest {
+  user_id: string;
+  /** See FollowRequest.conversation_id. */
+  conversation_id?: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+}
+
+export interface ListFollowersResponse {
+  /** In a stable but arbitrary order. */
+  user_ids?: string[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface ListFollowedRequest {
+  user_id: string;
+  /** See FollowRequest.conversation_id. */
+  conversation_id?: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+}
+
+export interface ListFollowedResponse {
+  /** In no particular order. */
+  user_ids?: string[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+/** PageOpened is the first event of a page. */
+export interface PageOpened {
+  /** The page's owner. */
+  user_id?: string;
+}
+
+/**
+ * FollowersChanged is sent to a page's owner when their number of followers or pending follow requests
+ * changes. Changes are batched for up to 3 seconds.
+ */
+export interface FollowersChanged {
+  followers?: number;
+  requests?: number;
+}
+
+/**
+ * A PendingFollower is a follow request that is waiting for the page owner's approval. It is excluded from
+ * the requester's data export, which would otherwise reveal whether the request was delivered.
+ */
+export interface PendingFollower {
+  user_id?: string;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+export interface ListPostsRequest {
+  conversation_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size, up to 50. Defaults to 20. */
+  limit?: number;
+  /** If set, returns only posts with a matching "hashtag" text entity. Case and a leading "#" are ignored. */
+  hashtag?: string;
+}
+
+export interface PostsOfPersonRequest {
+  user_id: string;
+  /** See ListPostsRequest for `cursor`, `limit` and `hashtag`. */
+  cursor?: string;
+  limit?: number;
+  hashtag?: string;
+}
+
+export interface GetPostRequest {
+  conversation_id: number;
+  seq?: number;
+}
+
+export interface GetPostResponse {
+  post?: PostItem;
+}
+
+export interface PostAudienceRequest {
+  conversation_id: number;
+}
+
+/** PostAudienceResponse lists the available audiences, widest first. */
+export interface PostAudienceResponse {
+  audiences?: AudienceItem[];
+}
+
+export interface AudienceItem {
+  kind?: ReadersKind;
+  /**
+   * The maximum number of other users who could currently read the post. For PUBLIC, it counts only
+   * members, although anyone can read the post.
+   */
+  at_most?: number;
+  /**
+   * Whether the post would also be published on the web, where search engines and visitors without an
+   * account can read it. Clients should warn the author.
+   */
+  on_web?: boolean;
+}
+
+/** ChangePostRequest changes only the fields that are set. */
+export interface ChangePostRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The new audience. Narrowing it also deletes forwarded copies of a page's post. */
+  readers?: Readers;
+  comments_closed?: boolean;
+}
+
+export type ChangePostResponse = Record<string, never>;
+
+export interface ViewPostsRequest {
+  conversation_id: number;
+  /** Up to 20 post seqs. Posts that the caller cannot read are ignored. */
+  seqs?: number[];
+}
+
+export type ViewPostsResponse = Record<string, never>;
+
+/**
+ * PostChanged is sent when a post's audience changes or its comments are turned on or off. Clients should
+ * refetch the post, and delete their copy if it is no longer accessible.
+ */
+export interface PostChanged {
+  /** The post's seq. */
+  seq?: number;
+}
+
+/** CreateTribeRequest requires a `request_id`, from which the tribe's ID is derived. */
+export interface CreateTribeRequest {
+  request_id: string;
+  /** 2 to 100 characters. */
+  name?: string;
+  /** The default is HIDDEN. */
+  visibility?: ConversationVisibility;
+  /** Up to 1,000 characters. */
+  description?: string;
+  /** Up to 4,000 characters. */
+  rules?: string;
+  /** Up to 10 tags, each up to 30 letters, digits, hyphens or spaces. Stored in lowercase. */
+  tags?: string[];
+  /** The ref of an image that the caller has uploaded. */
+  cover?: string;
+  /** The tribe's home area, as a hexadecimal H3 cell of resolution 6. */
+  home?: string;
+  /** A question shown to users who request to join. Up to 300 characters. */
+  question?: string;
+  /**
+   * Must be INVITED for a hidden tribe. Defaults to OPEN for a public tribe, and BY_REQUEST for a listed
+   * tribe.
+   */
+  join_rule?: JoinRule;
+  /** `send` controls who can post. */
+  permissions?: Permissions;
+}
+
+export interface CreateTribeResponse {
+  conversation_id?: number;
+}
+
+export interface GetTribeRequest {
+  conversation_id: number;
+  /** An invite link token, which lets a non-member preview a hidden tribe. */
+  link?: string;
+}
+
+export interface GetTribeResponse {
+  conversation_id?: number;
+  name?: string;
+  description?: string;
+  rules?: string;
+  tags?: string[];
+  /** To download it, pass the tribe's `conversation_id` and no `seq`. */
+  cover?: Image;
+  home?: string;
+  question?: string;
+  visibility?: ConversationVisibility;
+  join_rule?: JoinRule;
+  members?: number;
+  /** Unix milliseconds. */
+  created_at?: number;
+  /** When the tribe will be deleted, in Unix milliseconds. Zero unless it was dissolved. */
+  ends_at?: number;
+  /** Whether the caller is banned. */
+  banned?: boolean;
+  /** Whether the tribe has a public web page at /t/<conversation_id>. */
+  on_web?: boolean;
+  /** The caller's rank. This and the following fields are set only for members. */
+  role?: Role;
+  /** The caller's current rights. */
+  rights?: RightKind[];
+  permissions?: Permissions;
+  /** See GetGroupResponse.large. */
+  large?: boolean;
+  /** True if the tribe was hidden because another tribe claimed a similar name first. */
+  name_lost?: boolean;
+  /** Set with Groups.Change. */
+  announcement?: string;
+}
+
+export interface ListTribesRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  limit?: number;
+}
+
+/** ListTribesResponse is a page of tribes, sorted by ID. */
+export interface ListTribesResponse {
+  tribes?: TribeCard[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+/** A TribeCard is a summary of a tribe. See GetTribeResponse for the fields. */
+export interface TribeCard {
+  conversation_id?: number;
+  name?: string;
+  cover?: Image;
+  visibility?: ConversationVisibility;
+  members?: number;
+  role?: Role;
+  ends_at?: number;
+}
+
+/**
+ * ChangeTribeRequest changes only the fields that are set; an empty string clears a field. See
+ * CreateTribeRequest for the formats and limits. Changing `visibility` without setting `join_rule` resets
+ * the join rule to its default.
+ */
+export interface ChangeTribeRequest {
+  conversation_id: number;
+  request_id?: string;
+  name?: string;
+  description?: string;
+  rules?: string;
+  tags?: TribeTags;
+  cover?: string;
+  home?: string;
+  question?: string;
+  visibility?: ConversationVisibility;
+  join_rule?: JoinRule;
+  permissions?: Permissions;
+}
+
+export interface TribeTags {
+  tags?: string[];
+}
+
+export type ChangeTribeResponse = Record<string, never>;
+
+export interface DissolveTribeRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export interface DissolveTribeResponse {
+  /** Unix milliseconds. */
+  ends_at?: number;
+}
+
+export interface RestoreTribeRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type RestoreTribeResponse = Record<string, never>;
+
+export interface MembershipLogRequest {
+  conversation_id: number;
+  /** If set, returns only this user's records. */
+  user_id?: string;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  limit?: number;
+}
+
+export interface MembershipLogResponse {
+  records?: TribeRecordItem[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface TribeRecordItem {
+  user_id?: string;
+  what?: TribeRecordWhat;
+  /** Unix milliseconds. */
+  at?: number;
+  /**
+   * The ID of the member who added, invited, approved or removed the user, or who created the invite link.
+   * Empty if there is none or their account was erased.
+   */
+  by?: string;
+}
+
+/** CreateTribeGroupRequest requires a `request_id`, from which the group's ID is derived. */
+export interface CreateTribeGroupRequest {
+  request_id: string;
+  tribe_id?: number;
+  name?: string;
+  announcement?: string;
+  /** Defaults to OPEN, which lets any tribe member join. */
+  join_rule?: JoinRule;
+}
+
+export interface CreateTribeGroupResponse {
+  conversation_id?: number;
+}
+
+export interface TribeGroupsRequest {
+  conversation_id: number;
+}
+
+/** TribeGroupsResponse lists the groups, sorted by ID. */
+export interface TribeGroupsResponse {
+  groups?: TribeGroupCard[];
+}
+
+export interface TribeGroupCard {
+  conversation_id?: number;
+  name?: string;
+  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
+  members?: number;
+  join_rule?: JoinRule;
+  /** The caller's rank in the group. Unset for non-members. */
+  role?: Role;
+}
+
+export interface RemoveTribeGroupRequest {
+  /** The tribe's ID. */
+  conversation_id: number;
+  request_id?: string;
+  group_id?: number;
+  /** If false, the group becomes a standalone, invite-only group. */
+  dissolve?: boolean;
+}
+
+export type RemoveTribeGroupResponse = Record<string, never>;
+
+/** TribeFounded is the first event of a tribe. */
+export interface TribeFounded {
+  name?: string;
+}
+
+/**
+ * TribeChanged is sent to members when a tribe's profile or settings change. Call Tribes.Get for the new
+ * values. Changes to the name, join rule or permissions also send GroupChanged.
+ */
+export type TribeChanged = Record<string, never>;
+
+/**
+ * TribeDissolving is sent to members when a dissolved tribe's grace period starts. GroupDissolved follows
+ * when it ends.
+ */
+export interface TribeDissolving {
+  /** Unix milliseconds. */
+  ends_at?: number;
+}
+
+/** TribeRestored is sent to members when the owner restores a dissolved tribe. */
+export type TribeRestored = Record<string, never>;
+
+/** TribeGroupsChanged is sent to members when a group is added to or removed from the tribe. */
+export type TribeGroupsChanged = Record<string, never>;
+
+/** GroupDetached is sent to a group's members when it is detached from its tribe and becomes invite-only. */
+export type GroupDetached = Record<string, never>;
+
+export type TribeRecordWhat =
+  | 'WHAT_UNSPECIFIED'
+  | 'FOUNDED'
+  /** The user joined an open tribe. */
+  | 'JOINED'
+  | 'ADDED'
+  /** The user accepted an invitation. */
+  | 'INVITED'
+  /** The user joined with an invite link. */
+  | 'LINKED'
+  /** The user's join request was approved. */
+  | 'APPROVED'
+  | 'LEFT'
+  | 'REMOVED';
+
+export interface RosterRequest {
+  conversation_id: number;
+  /** The calling device's address. */
+  address?: string;
+}
+
+export interface RosterResponse {
+  /** Increases when a member joins or leaves, or a member's addresses change. */
+  version?: number;
+  /** The members, including the caller. */
+  user_ids?: string[];
+  /**
+   * Whether the conversation has learned of `address`, which takes a moment after Keys.Publish or joining.
+   * RosterChanged follows.
+   */
+  registered?: boolean;
+  /**
+   * The address is entitled to the messages after this seq. Earlier ones were sent before the user joined, or
+   * were delivered to another of their devices before this one was registered.
+   */
+  since?: number;
+  /**
+   * The server has deleted its record of the messages up to this seq because of their age. Devices keep their
+   * own copies.
+   */
+  expired_through?: number;
+}
+
+export interface AckEncryptedRequest {
+  conversation_id: number;
+  /** The calling device's address. */
+  address?: string;
+  seq?: number;
+}
+
+export type AckEncryptedResponse = Record<string, never>;
+
+export interface VerifyCommitmentRequest {
+  conversation_id: number;
+  seq?: number;
+  /** The 32-byte commitment key from the decrypted message. */
+  key?: string;
+  /** The payload from the decrypted message, unchanged. */
+  payload?: string;
+}
+
+export interface VerifyCommitmentResponse {
+  /** The author. Empty if their account has been erased. */
+  user_id?: string;
+  /** When the message was sent, in Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * RosterChanged is sent to the members of an encrypted conversation when a member's addresses change.
+ * Joins and leaves change the roster too, but have their own events.
+ */
+export type RosterChanged = Record<string, never>;
+
+/** DeviceAddress identifies one key store of a user. */
+export interface DeviceAddress {
+  user_id?: string;
+  address?: string;
+}
+
+/** A Prekey is a signed one-time key or fallback key. */
+export interface Prekey {
+  /** Such as "signed_curve25519:AAAAAQ". At most 64 bytes. */
+  id?: string;
+  /** The key object as JSON. At most 512 bytes. */
+  key?: string;
+}
+
+export interface UserKeysDevice {
+  address?: string;
+  /** The device keys as JSON, signed by the device and by the self-signing key. */
+  device_keys?: string;
+}
+
+/** UserKeys contains a user's public keys. Only `user_id` is set if the user has none, or does not exist. */
+export interface UserKeys {
+  user_id?: string;
+  /** The cross-signing key as JSON. */
+  master_key?: string;
+  /** The cross-signing key as JSON. */
+  self_signing_key?: string;
+  /** The cross-signing key as JSON. Set only for the caller. */
+  user_signing_key?: string;
+  devices?: UserKeysDevice[];
+}
+
+export type KeyStatusRequest = Record<string, never>;
+
+export interface KeyStatusResponse {
+  /** Whether the tenant offers end-to-end encryption. */
+  available?: boolean;
+  /** Whether new direct conversations are encrypted. */
+  encrypt_directs?: boolean;
+  keys?: UserKeys;
+  /** As in SetIdentityRequest. */
+  secrets?: string;
+  /** The calling device's address, if it has one. */
+  address?: string;
+}
+
+export interface SetIdentityRequest {
+  request_id?: string;
+  /** The cross-signing key as JSON. At most 2 KiB. */
+  master_key?: string;
+  /** The cross-signing key as JSON. At most 2 KiB. */
+  self_signing_key?: string;
+  /** The cross-signing key as JSON. At most 2 KiB. */
+  user_signing_key?: string;
+  /** The private keys, encrypted to the user's recovery key. At most 2 KiB. */
+  secrets?: string;
+  /** Replaces an existing identity. This deletes all addresses, and empties the vault. */
+  replace?: boolean;
+}
+
+export type SetIdentityResponse = Record<string, never>;
+
+export interface PublishKeysRequest {
+  /** Up to 64 lowercase letters and digits. */
+  address?: string;
+  /** The caller's master key, exactly as Status returns it. */
+  master_key?: string;
+  /** The signed device keys as JSON. At most 2 KiB. */
+  device_keys?: string;
+  /**
+   * New one-time keys. Keys from the previous upload are ignored, so a retry is safe. An address keeps its
+   * newest 100 keys.
+   */
+  one_time_keys?: Prekey[];
+  /** If set, replaces the fallback key. */
+  fallback_key?: Prekey;
+}
+
+export interface PublishKeysResponse {
+  /** The number of unclaimed one-time keys. */
+  one_time_keys?: number;
+  /** Whether there is a fallback key that has not been claimed yet. */
+  has_fallback_key?: boolean;
+}
+
+export interface GetKeysRequest {
+  user_ids?: string[];
+}
+
+export interface GetKeysResponse {
+  /**
+   * The keys in the order of the request. To limit its size, the response can end early; request the
+   * remaining users again.
+   */
+  users?: UserKeys[];
+}
+
+export interface ClaimKeysRequest {
+  devices?: DeviceAddress[];
+}
+
+export interface ClaimKeysResponse {
+  keys?: ClaimedKey[];
+}
+
+export interface ClaimedKey {
+  user_id?: string;
+  address?: string;
+  key?: Prekey;
+}
+
+/** An OutgoingEnvelope is encrypted data for one device. */
+export interface OutgoingEnvelope {
+  user_id?: string;
+  address?: string;
+  /** An age file for `address`. At most 40 KiB. */
+  body?: string;
+  /** Optional. A pass that this device issued to the caller. */
+  pass?: string;
+  /** Sends the device a push notification without a sender or text. Ignored with `conversation_id`. */
+  notify?: boolean;
+}
+
+export interface SendEnvelopesRequest {
+  envelopes?: OutgoingEnvelope[];
+  /**
+   * Set this to send keys to the members of an encrypted conversation. The recipients' privacy rules then do
+   * not apply, and the envelopes are marked `keys_only`.
+   */
+  conversation_id?: number;
+}
+
+export interface SendEnvelopesResponse {
+  /** Addresses that do not exist. Fetch the user's keys again. */
+  missing?: DeviceAddress[];
+  /** Mailboxes that had no room for this sender's envelope. Try again later. */
+  full?: DeviceAddress[];
+  /**
+   * Users who did not get their envelopes, because they must first accept or answer an ordinary message from the
+   * caller. Like a message request, this reveals no block.
+   */
+  needs_request?: string[];
+}
+
+export interface ReadMailboxRequest {
+  address?: string;
+}
+
+export interface ReadMailboxResponseItem {
+  /** Increases within the mailbox. */
+  number?: number;
+  body?: string;
+  /**
+   * The sender was admitted only as a member of a conversation. Accept keys and repairs from the envelope,
+   * but nothing about secret chats.
+   */
+  keys_only?: boolean;
+  /** Only a pass admitted the envelope, so it may continue a secret chat, but must not start one. */
+  pass_only?: boolean;
+}
+
+export interface ReadMailboxResponse {
+  envelopes?: ReadMailboxResponseItem[];
+  /** Whether more envelopes follow. Call Ack, and read again. */
+  more?: boolean;
+  /** As in PublishKeysResponse. */
+  one_time_keys?: number;
+  /** As in PublishKeysResponse. */
+  has_fallback_key?: boolean;
+}
+
+export interface AckMailboxRequest {
+  address?: string;
+  /** The number of the last envelope that the device has processed and stored. */
+  through?: number;
+}
+
+export type AckMailboxResponse = Record<string, never>;
+
+export interface MailboxPassRequest {
+  /** The calling device's address. */
+  address?: string;
+  /** The user who may send. */
+  user_id?: string;
+}
+
+export interface MailboxPassResponse {
+  pass?: string;
+}
+
+/** KeysChanged is sent to a user's devices when their identity or their set of addresses changes. */
+export type KeysChanged = Record<string, never>;
+
+/**
+ * MailboxChanged is sent to a user's devices when a mailbox receives an envelope, or runs low on one-time
+ * keys. The device with that address should call Mailbox.Read.
+ */
+export interface MailboxChanged {
+  address?: string;
+}
+
+export interface PutVaultItemRequest {
+  request_id?: string;
+  /** Up to 64 bytes. It is not encrypted. */
+  name?: string;
+  /** The item's current version, or 0 to create it. */
+  version?: number;
+  /** Encrypted data. At most 16 KiB. */
+  data?: string;
+  /**
+   * Optional. The ref of an encrypted file that the caller uploaded with Files.Begin and `original`. It is kept
+   * for as long as the item.
+   */
+  ref?: string;
+  /** If set, the item is deleted after this time. */
+  ttl_seconds?: number;
+}
+
+export interface PutVaultItemResponse {
+  /** The item's new version. Versions increase, but are not consecutive. */
+  version?: number;
+}
+
+export interface GetVaultItemRequest {
+  name?: string;
+}
+
+/** A VaultEntry is an item of the vault. See PutVaultItemRequest. */
+export interface VaultEntry {
+  name?: string;
+  version?: number;
+  data?: string;
+  ref?: string;
+  /** Unix milliseconds. */
+  updated_at?: number;
+  /** Unix milliseconds, or 0 for never. */
+  expires_at?: number;
+}
+
+export type ListVaultRequest = Record<string, never>;
+
+export interface ListVaultResponse {
+  items?: VaultEntry[];
+}
+
+export interface DeleteVaultItemRequest {
+  request_id?: string;
+  name?: string;
+}
+
+export type DeleteVaultItemResponse = Record<string, never>;
+
+/** VaultChanged is sent to a user's devices when an item is stored or deleted. */
+export type VaultChanged = Record<string, never>;
+
+export interface ExportRequest {
+  request_id?: string;
+}
+
+export interface ExportResponse {
+  times?: ExportTimes;
+}
+
+export type GetExportRequest = Record<string, never>;
+
+export interface GetExportResponse {
+  /** Absent if no export is pending or available. */
+  times?: ExportTimes;
+  /** When the next export can be requested, in Unix milliseconds. Zero means now. */
+  next_allowed_at?: number;
+  /**
+   * When the server's operator last exported the caller's data, in Unix milliseconds. Zero if there was no
+   * recent export.
+   */
+  operator_at?: number;
+}
+
+/** ExportTimes is the period in which an export can be downloaded, in Unix milliseconds. */
+export interface ExportTimes {
+  from?: number;
+  until?: number;
+  /** The device that requested the export. Empty if staff granted it in a rights request. */
+  device_id?: string;
+}
+
+export interface StopExportRequest {
+  request_id?: string;
+}
+
+export type StopExportResponse = Record<string, never>;
+
+/**
+ * ExportRequested is sent to a user's devices when one of them requests a data export. The other devices
+ * should show an alert that offers to cancel the export (StopExport) and sign out the requesting device.
+ */
+export interface ExportRequested {
+  times?: ExportTimes;
+}
+
+/** ExportStopped is sent to a user's devices when their data export is canceled. */
+export interface ExportStopped {
+  /** The device that canceled the export. */
+  device_id?: string;
+}
+
+/** ExportDownloaded is sent to a user's devices when a download of their data export starts. */
+export interface ExportDownloaded {
+  /** The downloading device. Empty if the operator is downloading. */
+  device_id?: string;
+}
+
+export interface DeleteAccountRequest {
+  request_id?: string;
+  /** Must be the caller's own user ID, to confirm the deletion. */
+  user_id?: string;
+}
+
+export interface DeleteAccountResponse {
+  /** When the account will be erased, in Unix milliseconds. Zero if erased immediately. */
+  erased_at?: number;
+}
+
+export type DeletionPolicyRequest = Record<string, never>;
+
+export interface DeletionPolicyResponse {
+  /** True if the caller's messages are deleted for everyone; false if they are anonymized. */
+  messages?: boolean;
+  /** The grace period in which CancelDelete can restore the account. */
+  seconds?: number;
+}
+
+export interface CancelAccountDeletionRequest {
+  request_id?: string;
+}
+
+export type CancelAccountDeletionResponse = Record<string, never>;
+
+export type GetAccountRequest = Record<string, never>;
+
+export interface GetAccountResponse {
+  /** Unix milliseconds. */
+  created_at?: number;
+  /** The number of inactive days after which the account is deleted. Zero means never. */
+  idle_days?: number;
+  /** The server's default for `idle_days`. */
+  default_idle_days?: number;
+}
+
+export interface SetIdleDaysRequest {
+  request_id?: string;
+  /** From 30 to 730, or zero for the server's default. */
+  days?: number;
+}
+
+export type SetIdleDaysResponse = Record<string, never>;
+
+/**
+ * AccountErased is sent when an account is deleted by its owner, by the operator or for inactivity. It is
+ * the user's last event, and all their devices are signed out.
+ */
+export type AccountErased = Record<string, never>;
+
+/**
+ * AccountIdle warns a user that their inactive account will be deleted unless they use it. It is sent 30, 7 and 1
+ * days before the deletion. If the inactivity limit is under 60 days, the first warning comes halfway through it.
+ */
+export interface AccountIdle {
+  /** When the account will be deleted, in Unix milliseconds. */
+  erased_at?: number;
+}
+
+/** An AgeBand is an age range. The server stores it instead of the birth date. */
+export type AgeBand =
+  | 'AGE_UNKNOWN'
+  | 'UNDER_14'
+  | 'FROM_14_TO_15'
+  | 'FROM_16_TO_17'
+  | 'ADULT';
+
+export interface DeclareAgeRequest {
+  request_id?: string;
+  /** In the form YYYY-MM-DD. */
+  birth_date?: string;
+  /**
+   * The ISO 3166 code of the user's country of residence, such as "DE". Required if Get returns
+   * `country_asked`. It is not stored.
+   */
+  country?: string;
+}
+
+export interface DeclareAgeResponse {
+  /** AGE_UNKNOWN if the user is too young for this server. */
+  band?: AgeBand;
+  /**
+   * If the user is too young, the end of their lockout in Unix milliseconds; otherwise zero. Until then,
+   * no other birth date is accepted from this user or device.
+   */
+  refused_until?: number;
+}
+
+export type GetAgeRequest = Record<string, never>;
+
+export interface GetAgeResponse {
+  /** True if the tenant asks for ages. Otherwise Declare fails. */
+  asked?: boolean;
+  band?: AgeBand;
+  /** As in DeclareAgeResponse. */
+  refused_until?: number;
+  /** True if Declare requires a country. */
+  country_asked?: boolean;
+  /** True if the tenant requires guardians for users below a certain age. */
+  guardians?: boolean;
+}
+
+export interface ReportAgeRequest {
+  request_id?: string;
+  user_id?: string;
+  /** Why the caller believes the age is false. Visible only to staff. */
+  reason?: string;
+}
+
+export type ReportAgeResponse = Record<string, never>;
+
+export interface ReviewAgeRequest {
+  case_id: number;
+}
+
+export interface ReviewAgeResponse {
+  /** AGE_UNKNOWN if the user has entered no date, or was rejected as too young. */
+  band?: AgeBand;
+  /** The tenant's `min_age`, in years. */
+  min_age?: number;
+}
+
+export interface CorrectAgeRequest {
+  request_id?: string;
+  user_id: string;
+  /** As in DeclareAgeRequest. */
+  birth_date?: string;
+  /** As in DeclareAgeRequest. If empty, only `min_age` applies. */
+  country?: string;
+  /**
+   * Confirms that the underage user's account should be erased. If the user is old enough, the call fails
+   * with `user_not_underage`.
+   */
+  erase?: boolean;
+}
+
+export interface CorrectAgeResponse {
+  /** AGE_UNKNOWN if the user is too young and is being erased. */
+  band?: AgeBand;
+}
+
+/**
+ * AgeChanged is sent to a user's devices when their age band is declared, is corrected, or changes as they
+ * get older.
+ */
+export interface AgeChanged {
+  band?: AgeBand;
+  /** True if stricter rules now apply, so relationships that violate them are ended. */
+  rechecked?: boolean;
+}
+
+export interface GiveConsentRequest {
+  request_id?: string;
+  purpose?: string;
+  /** The version of the text that the user was shown, from ConsentItem. It must be the current version. */
+  version?: number;
+}
+
+export type GiveConsentResponse = Record<string, never>;
+
+export interface WithdrawConsentRequest {
+  request_id?: string;
+  purpose?: string;
+}
+
+export type WithdrawConsentResponse = Record<string, never>;
+
+export type ListConsentsRequest = Record<string, never>;
+
+export interface ListConsentsResponse {
+  consents?: ConsentItem[];
+}
+
+export interface ConsentItem {
+  /** A stable name, such as "contacts". Apps can use it to look up translations. */
+  purpose?: string;
+  /** English text that completes the sentence "We use your data …". */
+  about?: string;
+  /** The version of the `about` text. */
+  version?: number;
+  /** True if the user has consented to the current version and the current data recipients. */
+  given?: boolean;
+  /** When consent was last given or withdrawn, in Unix milliseconds. Zero means never. */
+  at?: number;
+  /**
+   * The purpose uses a service outside the server's region, so Give fails until the user has consented to
+   * "cross_border". Show the recipients from Processors.List when you ask for that.
+   */
+  needs_cross_border?: boolean;
+}
+
+export interface ConsentHistoryRequest {
+  /** A purpose name, or "terms" for the versions of the terms that the caller accepted. */
+  purpose?: string;
+  /** The cursor from the previous page. Empty for the first page. */
+  cursor?: string;
+  /** The page size. Defaults to the policy's maximum. */
+  limit?: number;
+}
+
+export interface ConsentHistoryResponse {
+  entries?: ConsentEntry[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface ConsentEntry {
+  /** False for a withdrawal. */
+  given?: boolean;
+  version?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** Empty if a guardian withdrew the consent. */
+  device_id?: string;
+  /** Who received the data at the time. Set for assistants, translation, transcription and cross_border. */
+  recipients?: string[];
+}
+
+/** ConsentGiven is sent to a user's devices when the user consents to a purpose. */
+export interface ConsentGiven {
+  purpose?: string;
+}
+
+/**
+ * ConsentWithdrawn is sent to a user's devices when a consent is withdrawn. The server stops using the
+ * data for that purpose and deletes it.
+ */
+export interface ConsentWithdrawn {
+  purpose?: string;
+}
+
+/** A Requirement is a condition that a user must meet before they can use the server. */
+export type Requirement =
+  | 'REQUIREMENT_UNSPECIFIED'
+  /** The user must enter their birth date with Ages.Declare. */
+  | 'DECLARE_AGE'
+  /** The user is too young for this server. Ages.Get returns when they can try again. */
+  | 'BE_OLDER'
+  /** The user must accept the current terms. See Terms.Get and Terms.Accept. */
+  | 'ACCEPT_TERMS'
+  /** The user needs a guardian's approval. See Guardians.Invite. */
+  | 'HAVE_GUARDIAN'
+  /** The account is scheduled for deletion. Accounts.CancelDelete restores it. */
+  | 'KEEP_ACCOUNT'
+  /** The user is suspended. Sanctions.List has the details, and Sanctions.Appeal contests it. */
+  | 'BE_REINSTATED';
+
+export type RequirementsRequest = Record<string, never>;
+
+export interface RequirementsResponse {
+  /** In the order in which an app should show them. */
+  requirements?: Requirement[];
+  /** With KEEP_ACCOUNT, when the account will be erased, in Unix milliseconds. */
+  account_ends_at?: number;
+  /** With BE_REINSTATED, the reason for the suspension. */
+  suspended_for?: string;
+  /** The operator's name and contact details, if the `run_by` setting is configured. */
+  run_by?: string;
+}
+
+export type ListDevicesRequest = Record<string, never>;
+
+export interface ListDevicesResponse {
+  devices?: DeviceItem[];
+}
+
+export interface DeviceItem {
+  device_id?: string;
+  model?: string;
+  os?: string;
+  sdk?: string;
+  app?: string;
+  /** Unix milliseconds. */
+  added_at?: number;
+  /** Unix milliseconds, rounded down to the hour. */
+  connected_at?: number;
+  /** The city in which the device signed in, if known. */
+  city?: string;
+  /** As reported by the app, such as "wifi", "cellular" or "ethernet". */
+  network_type?: string;
+  /** The mobile carrier, as reported by the app. */
+  carrier?: string;
+}
+
+export interface SignOutDeviceRequest {
+  request_id?: string;
+  // At most one of the next 2 fields is set.
+  device_id?: string;
+  /** All devices except the calling one, including devices that are no longer in the list. */
+  all_others?: boolean;
+}
+
+export interface SignOutDeviceResponse {
+  /** The devices that were removed from the list. */
+  device_ids?: string[];
+}
+
+/** UserCreated is sent once, when the server creates the user. */
+export type UserCreated = Record<string, never>;
+
+/** DeviceAdded is sent when a device is added to the user's list. */
+export interface DeviceAdded {
+  device_id?: string;
+  model?: string;
+  os?: string;
+  app?: string;
+}
+
+/** DeviceForgotten is sent to a user's devices when a device is evicted from their full device list. */
+export interface DeviceForgotten {
+  /** The evicted device, which was the least recently connected. */
+  device_id?: string;
+}
+
+/** DeviceSignedOut is sent to a user's devices when one or more of them are signed out. */
+export interface DeviceSignedOut {
+  /** If empty, all devices except `kept_device_id` were signed out. */
+  device_id?: string;
+  /** The device that is still signed in, if `device_id` is empty. */
+  kept_device_id?: string;
+  /** True if a newer device replaced this one because of the device limit. */
+  replaced?: boolean;
+  /** True if the device signed itself out. */
+  voluntary?: boolean;
+  /** True if the device's refresh token was reused, which suggests that it was stolen. */
+  token_reused?: boolean;
+}
+
+/**
+ * UserRestricted is sent when a user no longer meets a requirement, such as the minimum age. The server
+ * then closes all their connections. See Devices.Requirements.
+ */
+export type UserRestricted = Record<string, never>;
+
+export type DiagnosticCountPlatform =
+  | 'PLATFORM_UNSPECIFIED'
+  | 'WEB'
+  | 'ANDROID'
+  | 'IOS'
+  | 'DESKTOP';
+
+export type DiagnosticCountMetric =
+  | 'METRIC_UNSPECIFIED'
+  | 'APP_START'
+  /** The first screen took more than 3 seconds to appear. Also count APP_START. */
+  | 'SLOW_START'
+  | 'SCREEN_VIEW'
+  /** An uncaught type error or null reference. */
+  | 'CRASH_TYPE'
+  /** An uncaught range error or stack overflow. */
+  | 'CRASH_RANGE'
+  /** The app ran out of memory or storage. */
+  | 'CRASH_STORAGE'
+  | 'CRASH_OTHER';
+
+export type DiagnosticCountScreen =
+  /** Any other screen. */
+  | 'SCREEN_UNSPECIFIED'
+  | 'CHAT_LIST'
+  | 'CHAT'
+  | 'TRIBES'
+  | 'PEOPLE'
+  | 'ASSISTANT'
+  | 'NEARBY'
+  | 'SETTINGS';
+
+/** A DiagnosticCount is the number of times that something happened on one screen of one app version. */
+export interface DiagnosticCount {
+  /** Required. */
+  platform?: DiagnosticCountPlatform;
+  /** Up to three numbers, such as "2.14.0". Optional. */
+  app_version?: string;
+  /** Required. */
+  metric?: DiagnosticCountMetric;
+  screen?: DiagnosticCountScreen;
+  /** In a report, from 1 to 100. */
+  count?: number;
+}
+
+export interface ReportDiagnosticsRequest {
+  /** At most 64. */
+  counts?: DiagnosticCount[];
+}
+
+export type ReportDiagnosticsResponse = Record<string, never>;
+
+export interface InviteGuardianRequest {
+  request_id?: string;
+  /** Invalidates the current code and creates a new one. */
+  renew?: boolean;
+}
+
+export interface InviteGuardianResponse {
+  /** For example, "k7q-w2m-9dx". */
+  code?: string;
+  /** Unix milliseconds. */
+  expires_at?: number;
+}
+
+export interface ShowGuardianCodeRequest {
+  code: string;
+}
+
+export interface ShowGuardianCodeResponse {
+  user_id?: string;
+}
+
+export interface AcceptGuardianRequest {
+  request_id?: string;
+  code: string;
+  /** The purposes to allow, from Consents.List. May be empty. */
+  purposes?: string[];
+}
+
+export interface AcceptGuardianResponse {
+  user_id?: string;
+}
+
+export type ListGuardiansRequest = Record<string, never>;
+
+export interface ListGuardiansResponse {
+  /** The caller's guardian, if any. */
+  guardian?: GuardianItem;
+  /** The minors for whom the caller is the guardian. */
+  wards?: GuardianItem[];
+}
+
+export interface GuardianItem {
+  user_id?: string;
+  /** The purposes that the guardian allows. The minor must still consent to each. */
+  purposes?: string[];
+  /** When the guardianship was created or last updated, in Unix milliseconds. */
+  at?: number;
+}
+
+export interface AllowWardRequest {
+  request_id?: string;
+  user_id?: string;
+  purposes?: string[];
+}
+
+export type AllowWardResponse = Record<string, never>;
+
+export interface WithdrawGuardianRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export type WithdrawGuardianResponse = Record<string, never>;
+
+/**
+ * GuardianChanged is sent to a minor's devices when they gain or lose a guardian, or when the allowed
+ * purposes change.
+ */
+export type GuardianChanged = Record<string, never>;
+
+/** WardsChanged is sent to a guardian's devices when one of their guardianships starts, changes or ends. */
+export type WardsChanged = Record<string, never>;
+
+export type CredentialMethod =
+  | 'METHOD_UNSPECIFIED'
+  /** A code sent by email. */
+  | 'MAIL'
+  /** A code sent to a phone number, or a phone call. */
+  | 'PHONE'
+  | 'PASSWORD'
+  | 'PASSKEY'
+  /** An external account (OpenID Connect). */
+  | 'PROVIDER'
+  /** Approval from a device that is already signed in. */
+  | 'OTHER_DEVICE'
+  /** The two-step verification password, required after every method except a passkey. */
+  | 'SECOND_PASSWORD'
+  /** An email address that can reset two-step verification, but cannot be used to sign in. */
+  | 'RECOVERY_MAIL';
+
+export type SecurityEntryWhat =
+  | 'WHAT_UNSPECIFIED'
+  /** `detail` is the device. */
+  | 'SIGNED_IN'
+  /** `detail` is the device, or empty if all other devices were signed out. */
+  | 'SIGNED_OUT'
+  /** A refresh token was used twice, so its device was signed out. */
+  | 'TOKEN_REUSED'
+  | 'CREDENTIAL_ADDED'
+  | 'CREDENTIAL_REMOVED'
+  /** A reset was requested for two-step verification or a lost phone number. */
+  | 'RESET_ASKED'
+  | 'RESET_STOPPED'
+  /** `detail` is the previous username. */
+  | 'USERNAME_CHANGED'
+  /** A server key called the method in `detail` on the user's behalf during this hour. */
+  | 'APP_ACTED'
+  /** `detail` is the reason. */
+  | 'SUSPENDED'
+  | 'REINSTATED'
+  | 'CREDENTIAL_REPLACED'
+  /** An account recovery entered its waiting period. */
+  | 'RECLAIM_STARTED'
+  | 'RECLAIM_STOPPED'
+  | 'RECLAIMED'
+  /** The keys for end-to-end encryption were reset. */
+  | 'IDENTITY_REPLACED'
+  | 'AGE_CORRECTED'
+  /** A server key read the log of the user's assistant questions during this hour. */
+  | 'QUESTIONS_AUDITED'
+  /** `detail` is the method, such as "Privacy.Set". Repeated calls within a minute share an entry. */
+  | 'SETTING_CHANGED'
+  | 'REPORT_SENT';
+
+/** A Risk is a reason why a sign-in is unusual. */
+export type SecurityEntryRisk =
+  | 'RISK_UNSPECIFIED'
+  | 'NEW_DEVICE'
+  | 'NEW_NETWORK'
+  | 'AFTER_WRONG_TRIES'
+  | 'AFTER_LONG_ABSENCE'
+  | 'MANY_AT_ONCE'
+  /** The location is too far from an earlier sign-in to reach in the time between them. */
+  | 'IMPOSSIBLE_TRAVEL'
+  /** The IP address belongs to a hosting provider, a VPN or Tor. */
+  | 'DATA_CENTRE'
+  /** The carrier reports a recent SIM swap. */
+  | 'NEW_SIM_CARD';
+
+/**
+ * A SecurityEntry is an entry in the security log, which lets users detect unauthorized access to their
+ * account.
+ */
+export interface SecurityEntry {
+  what?: SecurityEntryWhat;
+  /** Unix milliseconds. */
+  at?: number;
+  detail?: string;
+  method?: CredentialMethod;
+  /** The IP prefix of a sign-in, such as "203.0.113.0/24". */
+  network?: string;
+  risks?: SecurityEntryRisk[];
+  /** The name of the server key that performed the action, if any. */
+  server_key?: string;
+  /** The network's location, such as "Leeds, GB", if known. */
+  city?: string;
+  /** As reported by the app, such as "wifi", "cellular" or "ethernet". */
+  network_type?: string;
+  /** The mobile carrier, as reported by the app. */
+  carrier?: string;
+}
+
+/** An Installation identifies the app installation that is signing in. */
+export interface Installation {
+  /** Optional if only one tenant has built-in sign-in, or if the host matches its `sign_in.url`. */
+  tenant?: string;
+  /**
+   * 22 to 128 random characters that the app generates once and keeps private. The device ID is derived
+   * from this secret, and challenges and refresh tokens are bound to it.
+   */
+  secret?: string;
+  model?: string;
+  os?: string;
+  app?: string;
+  /**
+   * The device's connection, such as "wifi", "cellular" or "ethernet", for the user's sign-in history. It is
+   * stored only if the tenant has `record_network_type`.
+   */
+  network_type?: string;
+  /** The mobile carrier's name. It is stored only if the tenant has `record_carrier`. */
+  carrier?: string;
+}
+
+/** A Proof is the answer to a challenge, or a password. */
+export interface Proof {
+  /** Empty if the answer is a password. */
+  challenge?: string;
+  /**
+   * The verification code, the PublicKeyCredential as JSON, the provider's redirect URL, or the password.
+   * Empty for a QR code sign-in.
+   */
+  answer?: string;
+  /** For a password sign-in, the username, email address or phone number. */
+  name?: string;
+}
+
+export interface Tokens {
+  user_id?: string;
+  access_token?: string;
+  /** The access token's lifetime, in seconds. */
+  expires_in?: number;
+  /** Empty if the refresh token was set as a cookie. */
+  refresh_token?: string;
+}
+
+export interface SignInMethodsRequest {
+  tenant?: string;
+}
+
+export interface SignInMethodsResponse {
+  mail?: boolean;
+  sms?: boolean;
+  call?: boolean;
+  passkeys?: boolean;
+  /** True if users can sign up with only a username and password. */
+  password_sign_up?: boolean;
+  providers?: ProviderItem[];
+  /** The web client's URL, which is the origin for passkeys and provider redirects. */
+  url?: string;
+  /** On a development server: the path of the page that shows the codes. */
+  codes?: string;
+}
+
+export interface ProviderItem {
+  provider?: string;
+  title?: string;
+}
+
+export interface SendCodeRequest {
+  installation?: Installation;
+  /** An email address, or a phone number with a plus sign, as the user typed it. */
+  to?: string;
+  /** Places a call instead of sending an SMS. The code is the last 6 digits of the caller ID. */
+  call?: boolean;
+  /** The language of the message: "en" (the default), "ru" or "zh". */
+  language?: string;
+  /**
+   * The ticket from SecondFactor, when sending a code to the recovery email. It gives the request a
+   * separate attempt limit that strangers cannot exhaust.
+   */
+  ticket?: string;
+  /**
+   * The ALTCHA payload for the previous response's proof_of_work: the JSON {"challenge": …, "solution": …}
+   * in base64. It is valid once, for five minutes, with the same installation and recipient.
+   */
+  proof_of_work?: string;
+}
+
+export interface SendCodeResponse {
+  challenge?: string;
+  /** The challenge's lifetime, in seconds. */
+  expires_in?: number;
+  /** Seconds until this device can request another code. */
+  retry_in?: number;
+  /** For a call, the prefix of the calling number. */
+  caller?: string;
+  /**
+   * True if the recipient's daily limit of short codes is reached, so the code has 16 digits. A long code
+   * is never delivered by call, and may have been sent up to 6 hours ago.
+   */
+  long_code?: boolean;
+  /**
+   * An ALTCHA v2 challenge as JSON. If it is set, no code was sent and the other fields are empty.
+   * Solve it, and repeat the request with proof_of_work.
+   */
+  proof_of_work?: string;
+  /** The general budget for codes is exhausted, so a recipient without an account gets no code. */
+  existing_accounts_only?: boolean;
+}
+
+export interface UsePasskeyRequest {
+  installation?: Installation;
+}
+
+export interface UsePasskeyResponse {
+  challenge?: string;
+  /** PublicKeyCredentialRequestOptionsJSON. */
+  options?: string;
+}
+
+export interface UseProviderRequest {
+  installation?: Installation;
+  provider?: string;
+  /** One of the provider's `return_urls`. Defaults to the web client. */
+  return_to?: string;
+}
+
+export interface UseProviderResponse {
+  challenge?: string;
+  url?: string;
+}
+
+export interface UseLinkRequest {
+  installation?: Installation;
+}
+
+export interface UseLinkResponse {
+  challenge?: string;
+}
+
+export interface FinishSignInRequest {
+  installation?: Installation;
+  proof?: Proof;
+  /**
+   * The ticket from SecondFactor. When it is set, `proof` must be the second password, a passkey, or a
+   * code sent to the recovery email.
+   */
+  ticket?: string;
+  /**
+   * Creates a new account. Required to sign up with a username and password, or with a phone number that
+   * belongs to a dormant account.
+   */
+  sign_up?: boolean;
+  /** For browsers: returns the refresh token in an HttpOnly cookie. */
+  cookie?: boolean;
+  request_id?: string;
+  /**
+   * Recovers a compromised account. The proof must be for the recovery credential (see Credentials), which
+   * is restored if it was recently removed. Recovery signs out all other devices, removes all other
+   * sign-in methods, and cancels scheduled messages and any pending account deletion.
+   *
+   * A second password older than `account_reclaim_window` is still required, and is kept. If this device
+   * is not yet trusted, recovery completes after a delay; see `reclaim` in Credentials.List.
+   */
+  reclaim?: boolean;
+  /** Ignores the accounts from which this credential was recently removed. */
+  ignore_former?: boolean;
+  /** With `reclaim` in a signed-in app, the current user. A proof for any other account is rejected. */
+  user_id?: string;
+  /**
+   * With `reclaim`, selects one of FormerOffer.accounts by its `added_at`. If neither this nor `user_id`
+   * is set, the account that added the credential first is recovered.
+   */
+  added_at?: number;
+}
+
+export interface FinishSignInResponse {
+  // At most one of the next 4 fields is set.
+  tokens?: Tokens;
+  second_factor?: SecondFactor;
+  /** The sign-in is not approved yet. Display this link as a QR code; it is valid for 30 seconds. */
+  link?: string;
+  /**
+   * The credential was recently removed from an account, and can still recover it. Repeat the call with
+   * `reclaim` or `ignore_former`.
+   */
+  former?: FormerOffer;
+  /** True if this call created the account. */
+  created?: boolean;
+  /**
+   * True if the phone number's account has been unused for `number_trusted_for`. The number may have been
+   * reassigned, so it is not enough to sign in. Use another method, or repeat the call with `sign_up` to
+   * create a new account.
+   */
+  dormant?: boolean;
+}
+
+export interface FormerOfferAccount {
+  /** When the credential was first added to the account, in Unix milliseconds. */
+  added_at?: number;
+  left_at?: number;
+}
+
+export interface FormerOffer {
+  /** The recoverable accounts, sorted by `added_at`. Later ones may be an attacker's. */
+  accounts?: FormerOfferAccount[];
+  /**
+   * True if another account now has the credential. `ignore_former` signs in to that account, and
+   * `reclaim` removes the credential from it.
+   */
+  other_account?: boolean;
+}
+
+export interface SecondFactor {
+  ticket?: string;
+  hint?: string;
+  /** The masked recovery email, if there is one. */
+  recovery?: string;
+  /** True if the account has a passkey, which can be used instead. */
+  passkey?: boolean;
+  /** As in ResetSignInResponse. */
+  reset_at?: number;
+  /** True if the second password is so new that repeating the call with `reclaim` removes it. */
+  reclaim?: boolean;
+}
+
+export interface ResetSignInRequest {
+  installation?: Installation;
+  ticket?: string;
+}
+
+export interface ResetSignInResponse {
+  /** When the reset takes effect, in Unix milliseconds. */
+  reset_at?: number;
+  /**
+   * True if the caller proved only a phone number, which is not enough to unlock the account. At
+   * `reset_at`, the number is instead released for use in a new account.
+   */
+  number_only?: boolean;
+}
+
+export interface RefreshRequest {
+  installation?: Installation;
+  request_id?: string;
+  refresh_token?: string;
+  /** If `refresh_token` is empty, selects which user's cookie to use. */
+  user_id?: string;
+}
+
+export interface RefreshResponse {
+  tokens?: Tokens;
+}
+
+export type ListCredentialsRequest = Record<string, never>;
+
+export interface ListCredentialsResponse {
+  credentials?: CredentialItem[];
+  /** True if this device has authenticated recently, so it does not need to call Confirm. */
+  confirmed?: boolean;
+  /**
+   * If this device is restricted after an unusual sign-in, when it becomes trusted, in Unix milliseconds;
+   * otherwise zero. Another device can lift the restriction earlier with Recognize.
+   */
+  trusted_at?: number;
+  /** As in ResetSignInResponse. Zero if no reset is pending. */
+  reset_at?: number;
+  /** Sign-ins on other devices that the user should review with Recognize. */
+  unusual?: UnusualSignIn[];
+  /** True if this device recently verified the current phone number, so it can change it. */
+  number_confirmed?: boolean;
+  /** A pending phone number change. Its `added_at` is when it takes effect. */
+  new_number?: CredentialItem;
+  former?: FormerCredentialItem;
+  /** The recovery credential. If `former` is set, it may be missing from `credentials`. */
+  anchor?: CredentialItem;
+  reclaim?: ReclaimItem;
+}
+
+/**
+ * A FormerCredentialItem describes a recent change that account recovery can still undo: the recovery
+ * credential was replaced or removed, or two-step verification was turned on.
+ */
+export interface FormerCredentialItem {
+  /** When the change was made, in Unix milliseconds. */
+  left_at?: number;
+  /** The deadline for undoing the change, in Unix milliseconds. */
+  until?: number;
+  /**
+   * If true, ask the user whether they made the change. On the device that made it, this becomes true only
+   * after `new_device_reminder`.
+   */
+  warn?: boolean;
+  /**
+   * True if the change was turning on two-step verification. The account still has its recovery
+   * credential.
+   */
+  second_password?: boolean;
+}
+
+/**
+ * A ReclaimItem describes a pending account recovery. Until it completes, credential changes, data exports
+ * and account deletion are blocked. Show a warning on every device except the one that requested it.
+ */
+export interface ReclaimItem {
+  /** Unix milliseconds. */
+  at?: number;
+  /** True if this device requested the recovery, and will stay signed in. */
+  here?: boolean;
+}
+
+export interface CredentialItem {
+  id?: number;
+  method?: CredentialMethod;
+  label?: string;
+  /** Unix milliseconds. */
+  added_at?: number;
+}
+
+export interface UnusualSignIn {
+  device_id?: string;
+  entry?: SecurityEntry;
+  /**
+   * True if this is a follow-up check a few hours after the sign-in. The user is asked again because the
+   * first approval may have come from someone holding their unlocked phone.
+   */
+  reminder?: boolean;
+}
+
+export interface ConfirmIdentityRequest {
+  proof?: Proof;
+  /** The installation that requested the challenge from SignIn. */
+  installation?: Installation;
+  /**
+   * True if the proof is a code sent to the current phone number, in order to change that number. It does
+   * not count as a second factor.
+   */
+  number?: boolean;
+}
+
+export type ConfirmIdentityResponse = Record<string, never>;
+
+export interface AddCredentialRequest {
+  proof?: Proof;
+  /** Adds the email address as the recovery email for the second password. */
+  recovery?: boolean;
+  /** A display name for a passkey, at most 64 characters. */
+  label?: string;
+  /** For server keys only: an email address or phone number that the app has verified. Replaces `proof`. */
+  verified?: string;
+  /** The installation that requested the challenge from SignIn. */
+  installation?: Installation;
+  /**
+   * True if the user cannot receive a code at their old phone number. The change is then delayed by
+   * `new_number_delay`, and all devices are notified so that they can cancel it. If the old number is the
+   * only credential, Confirm is not required.
+   */
+  number_lost?: boolean;
+}
+
+export type AddCredentialResponse = Record<string, never>;
+
+export interface NewPasskeyRequest {
+  /** The account name that the passkey manager displays. It is not stored on the server. */
+  name?: string;
+}
+
+export interface NewPasskeyResponse {
+  challenge?: string;
+  /** PublicKeyCredentialCreationOptionsJSON. */
+  options?: string;
+}
+
+export interface SetPasswordRequest {
+  password?: string;
+  /** Sets the second password, for two-step verification. */
+  second?: boolean;
+  /** A hint for the second password, at most 64 characters. */
+  hint?: string;
+}
+
+export type SetPasswordResponse = Record<string, never>;
+
+export interface RemoveCredentialRequest {
+  request_id?: string;
+  id?: number;
+}
+
+export type RemoveCredentialResponse = Record<string, never>;
+
+export interface ShowLinkRequest {
+  link?: string;
+}
+
+export interface ShowLinkResponse {
+  challenge?: string;
+  /** The new device's self-reported model and operating system. */
+  device?: string;
+  network?: string;
+  /** True if the new device is on the same network as the caller. */
+  nearby?: boolean;
+  /** The new device's city, based on its IP address. Empty if unknown. */
+  city?: string;
+}
+
+export interface RecognizeDeviceRequest {
+  request_id?: string;
+  device_id?: string;
+  /**
+   * True if the user does not recognize the sign-in. The device is signed out, along with any newer
+   * unrecognized devices. The credentials that those devices added are removed, except for:
+   * - the second password, the recovery credential and the last sign-in method;
+   * - credentials added by a device that was previously recognized or linked by QR code.
+   */
+  stranger?: boolean;
+}
+
+export type RecognizeDeviceResponse = Record<string, never>;
+
+export interface SetResetRequest {
+  request_id?: string;
+  /** True starts the reset, and false cancels it. */
+  wanted?: boolean;
+}
+
+export type SetResetResponse = Record<string, never>;
+
+export interface StopNewNumberRequest {
+  request_id?: string;
+}
+
+export type StopNewNumberResponse = Record<string, never>;
+
+export interface StopReclaimRequest {
+  proof?: Proof;
+  /** The installation that requested the challenge from SignIn. */
+  installation?: Installation;
+}
+
+export type StopReclaimResponse = Record<string, never>;
+
+export interface FindUserByAddressRequest {
+  /** An email address, or a phone number with its country code. */
+  address?: string;
+}
+
+export interface FindUserByAddressResponse {
+  /** Empty if no user signs in with the address. */
+  user_id?: string;
+}
+
+export interface SecurityLogRequest {
+  cursor?: string;
+  limit?: number;
+}
+
+export interface SecurityLogResponse {
+  entries?: SecurityEntry[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+/**
+ * CredentialsChanged is sent to a user's devices when their credentials or security warnings change.
+ * Refetch them with Credentials.List.
+ */
+export interface CredentialsChanged {
+  /** The entry that was added to the security log, if any. */
+  what?: SecurityEntryWhat;
+}
+
+/** SignedIn is sent to a user's devices when a device signs in to the account. */
+export interface SignedIn {
+  device_id?: string;
+  model?: string;
+  os?: string;
+  app?: string;
+}
+
+export interface GetTermsRequest {
+  /** A language tag, such as "ru" or "zh-CN". Falls back to another language if unavailable. */
+  language?: string;
+  /** Zero means the current version. */
+  version?: number;
+}
+
+export interface GetTermsResponse {
+  /** Zero if this server has no terms. */
+  version?: number;
+  /** This version's effective date, in Unix milliseconds. It may be in the future. */
+  from?: number;
+  /** True if the caller must accept the current version to continue. */
+  required?: boolean;
+  language?: string;
+  /**
+   * Markdown with headings (#), lists (-), bold text (**) and links. Paragraphs are separated by
+   * empty lines.
+   */
+  text?: string;
+  /** The latest version that the caller has accepted, or zero. */
+  accepted?: number;
+  /**
+   * The paragraphs that differ from the accepted version, in order. Empty if the caller has not accepted
+   * any version.
+   */
+  changes?: TermsChange[];
+  /** The upcoming version, or zero if none is scheduled. */
+  next?: number;
+}
+
+export interface TermsChange {
+  /** Empty if the paragraph was added. */
+  before?: string;
+  /** Empty if the paragraph was removed. */
+  after?: string;
+}
+
+export interface AcceptTermsRequest {
+  request_id?: string;
+  /** The version that the user was shown. It must be the current version. */
+  version?: number;
+}
+
+export type AcceptTermsResponse = Record<string, never>;
+
+/**
+ * TermsAccepted is sent to a user's devices when the user accepts the terms, so that they can dismiss the
+ * prompt.
+ */
+export interface TermsAccepted {
+  version?: number;
+}
+
+export interface PairAccessoryRequest {
+  /**
+   * A hash of the accessory's certificate or serial number, 16 to 64 bytes long. The minimum length rules
+   * out raw Bluetooth addresses, which could be used for tracking.
+   */
+  fingerprint?: string;
+  /** The display name: a single line of 1 to 40 characters. */
+  name?: string;
+}
+
+export interface PairAccessoryResponse {
+  id?: number;
+}
+
+export interface RenameAccessoryRequest {
+  request_id?: string;
+  id?: number;
+  name?: string;
+}
+
+export type RenameAccessoryResponse = Record<string, never>;
+
+export interface UnpairAccessoryRequest {
+  request_id?: string;
+  id?: number;
+}
+
+export type UnpairAccessoryResponse = Record<string, never>;
+
+export type ListAccessoriesRequest = Record<string, never>;
+
+export interface ListAccessoriesResponse {
+  /** Oldest first. */
+  accessories?: Accessory[];
+  /** Newest first. */
+  log?: AccessoryEntry[];
+}
+
+/**
+ * AccessoriesChanged is sent to the user's devices when an accessory is paired, renamed or unpaired. Call
+ * Accessories.List to get the new state.
+ */
+export type AccessoriesChanged = Record<string, never>;
+
+/** An Accessory is Bluetooth hardware that is paired with the user's phone. */
+export interface Accessory {
+  id?: number;
+  fingerprint?: string;
+  name?: string;
+  /** When it was paired, in Unix milliseconds. */
+  at?: number;
+}
+
+export type AccessoryEntryWhat =
+  | 'WHAT_UNSPECIFIED'
+  | 'PAIRED'
+  | 'RENAMED'
+  | 'UNPAIRED';
+
+/** An AccessoryEntry records one change to an accessory. */
+export interface AccessoryEntry {
+  what?: AccessoryEntryWhat;
+  /** The accessory's name after the change. */
+  name?: string;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+export interface ReportMeetingsRequest {
+  /** The six-hour period, computed as Unix seconds / 21,600. */
+  part?: number;
+  /** The tokens, 16 bytes each. */
+  words?: string[];
+}
+
+export type ReportMeetingsResponse = Record<string, never>;
+
+export interface ListEncountersRequest {
+  cursor?: string;
+}
+
+export interface ListEncountersResponse {
+  /** Whether the caller can opt in: the feature is enabled and the caller is an adult. */
+  offered?: boolean;
+  /** Whether encounters are currently active for the caller. */
+  on?: boolean;
+  /** In no particular order. */
+  people?: MetPerson[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface MetPerson {
+  user_id?: string;
+  /** The six-hour period of the encounter, as Unix seconds / 21,600. */
+  part?: number;
+  /** Whether the caller has waved. */
+  waved?: boolean;
+  /** Whether both users have waved. */
+  both?: boolean;
+}
+
+export interface WaveRequest {
+  user_id?: string;
+}
+
+export interface WaveResponse {
+  both?: boolean;
+}
+
+export interface ForgetEncounterRequest {
+  user_id?: string;
+}
+
+export type ForgetEncounterResponse = Record<string, never>;
+
+/**
+ * EncountersChanged is sent to the user's devices when the result of Encounters.List changes. It is not
+ * stored, because matching timestamps in two logs would reveal who met. Call List again after every
+ * reconnect.
+ */
+export type EncountersChanged = Record<string, never>;
+
+/** A LivePoint is a user's position, with coordinates in degrees. */
+export interface LivePoint {
+  latitude?: number;
+  longitude?: number;
+  /** The accuracy in meters, up to 1,500. Zero means unknown. */
+  accuracy_m?: number;
+  /** Degrees clockwise from north, 1 to 360. Zero means unknown. */
+  heading?: number;
+}
+
+export interface StartLiveRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** How long to share, from 60 to the `max_seconds` returned by Live.Own. */
+  seconds?: number;
+}
+
+export interface StartLiveResponse {
+  /** The seq of the live location message. */
+  seq?: number;
+  /** When sharing ends, in Unix milliseconds. */
+  until?: number;
+}
+
+export interface MoveLiveRequest {
+  conversation_id: number;
+  /** The seq returned by Start. */
+  seq?: number;
+  point?: LivePoint;
+  /**
+   * The proximity alert radius in meters, up to 100,000. When another member who is sharing comes within
+   * it, both users receive CameNear. Zero turns the alert off.
+   */
+  near_m?: number;
+}
+
+export type MoveLiveResponse = Record<string, never>;
+
+export interface StopLiveRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+export type StopLiveResponse = Record<string, never>;
+
+export interface ListLiveRequest {
+  conversation_id: number;
+}
+
+export interface ListLiveResponse {
+  live?: LiveItem[];
+}
+
+export interface LiveItem {
+  seq?: number;
+  user_id?: string;
+  /** Can lag LiveMoved by up to a minute. Unset if there is no position yet or the caller may not see it. */
+  point?: LivePoint;
+  /** When `point` was reported. This and `until` are in Unix milliseconds. */
+  at?: number;
+  until?: number;
+  /** The proximity alert radius in meters. Set only for the caller's own live location. */
+  near_m?: number;
+  /**
+   * Whether the caller's SEE_LIVE rule and block list hide this live location from every recipient. The
+   * recipients' own settings are not considered. Set only for the caller's own live location.
+   */
+  unseen?: boolean;
+}
+
+export type OwnLiveRequest = Record<string, never>;
+
+export interface OwnLiveResponseItem {
+  conversation_id?: number;
+  seq?: number;
+  /** When sharing ends, in Unix milliseconds. */
+  until?: number;
+  /** Whether the calling device is the one sharing the location. */
+  here?: boolean;
+}
+
+export interface OwnLiveResponse {
+  live?: OwnLiveResponseItem[];
+  /** The longest duration that Start accepts. Zero if live locations are disabled. */
+  max_seconds?: number;
+}
+
+/** LiveMoved carries a new position. It is sent to the members who may see the live location. */
+export interface LiveMoved {
+  seq?: number;
+  point?: LivePoint;
+}
+
+/**
+ * CameNear is sent to two users who can see each other's live locations when they come within either
+ * user's `near_m`. It is sent once per approach. Changing `near_m` triggers another alert only if the
+ * users have moved closer since the last one.
+ */
+export interface CameNear {
+  /** The seq of the live location that moved. */
+  seq?: number;
+  other_seq?: number;
+  metres?: number;
+}
+
+/**
+ * LiveEnded is sent to the members who can read a live location message when sharing ends. It gives no
+ * reason. Clients should discard the last position.
+ */
+export interface LiveEnded {
+  seq?: number;
+}
+
+/**
+ * OwnLiveChanged is sent to the user's devices when one of the user's live locations starts or ends. Call
+ * Live.Own to get the current list.
+ */
+export type OwnLiveChanged = Record<string, never>;
+
+/**
+ * SetInterestsRequest has no request_id, because the stored hash used to detect retries could reveal
+ * deleted tags.
+ */
+export interface SetInterestsRequest {
+  /** Up to 20 tags of up to 30 characters each. */
+  tags?: string[];
+}
+
+export type SetInterestsResponse = Record<string, never>;
+
+export interface PauseInterestsRequest {
+  request_id?: string;
+  paused?: boolean;
+}
+
+export type PauseInterestsResponse = Record<string, never>;
+
+export type GetInterestsRequest = Record<string, never>;
+
+export interface GetInterestsResponse {
+  /**
+   * The normalized tags: Unicode NFKC, lowercase, with whitespace collapsed and any leading # and
+   * duplicates removed.
+   */
+  tags?: string[];
+  paused?: boolean;
+}
+
+/**
+ * InterestsChanged is sent to the user's devices when the user changes their tags, or pauses or resumes
+ * matching. It omits the tags, to keep them out of the event log.
+ */
+export type InterestsChanged = Record<string, never>;
+
+export interface ShowNearbyRequest {
+  /**
+   * An H3 cell in hexadecimal, such as "881fb4675bfffff". A caller who is already visible can omit it to
+   * change only the duration.
+   */
+  cell?: string;
+  /** How long to stay visible, up to `nearby_max_duration`. The default is 3 hours. */
+  minutes?: number;
+}
+
+export interface ShowNearbyResponse {
+  /** The H3 cell that other users can learn. Show it to the caller on a map. */
+  area?: string;
+  /** When visibility ends, in Unix milliseconds. */
+  until?: number;
+}
+
+export interface MoveNearbyRequest {
+  cell?: string;
+}
+
+export interface MoveNearbyResponse {
+  area?: string;
+  /** When other users will see the new area, in Unix milliseconds. Zero if they already do. */
+  from?: number;
+}
+
+export interface HideNearbyRequest {
+  request_id?: string;
+}
+
+export type HideNearbyResponse = Record<string, never>;
+
+export type NearbyStateRequest = Record<string, never>;
+
+export interface NearbyStateResponse {
+  /** Whether the caller can opt in: the feature is enabled and the caller is an adult. */
+  offered?: boolean;
+  /** The H3 cell in which the caller is visible. Empty if the caller is hidden. */
+  area?: string;
+  /** When visibility ends, in Unix milliseconds. */
+  until?: number;
+  /** Whether the calling device is the one reporting the location. */
+  here?: boolean;
+  /** When a pending move becomes visible, in Unix milliseconds. No event is sent at that time. */
+  next_at?: number;
+  /** The longest duration that Show accepts. */
+  max_minutes?: number;
+}
+
+export interface FindNearbyRequest {
+  cursor?: string;
+}
+
+export interface FindNearbyResponse {
+  /**
+   * Each page is sorted nearest first. Later pages cover a wider region, but can still include closer
+   * users. If users appear or disappear between requests, a result may be repeated or skipped.
+   *
+   * With interest matching on, the same users are sorted across all pages by the number of shared tags,
+   * then by distance.
+   */
+  people?: NearbyPerson[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+  /** The token for calling Recheck with this page. Empty if the page is empty. */
+  recheck_token?: string;
+}
+
+export interface NearbyPerson {
+  user_id?: string;
+  /** An upper bound on the distance, computed from the two areas: 2, 5, 10, 25 or 50. */
+  within_km?: number;
+  /** The interests that this user shares with the caller. */
+  shared?: string[];
+}
+
+export interface RecheckNearbyRequest {
+  /** All users on one page of Find, in the same order. */
+  user_ids?: string[];
+  /** The token of that page. */
+  recheck_token?: string;
+}
+
+export interface RecheckNearbyResponse {
+  /** The users to remove from the list. No reason is given. */
+  gone_user_ids?: string[];
+}
+
+/**
+ * SetNearbyFiltersRequest has no request_id, because the stored hash used to detect retries could reveal
+ * deleted filters.
+ */
+export interface SetNearbyFiltersRequest {
+  /** Omit it to clear all filters. */
+  filters?: NearbyFilters;
+}
+
+export type SetNearbyFiltersResponse = Record<string, never>;
+
+export type GetNearbyFiltersRequest = Record<string, never>;
+
+export interface GetNearbyFiltersResponse {
+  /** Absent if no filter is set. */
+  filters?: NearbyFilters;
+}
+
+/**
+ * NearbyChanged is sent to the user's devices when the user's nearby visibility changes. It omits the
+ * area, to keep locations out of the event log.
+ */
+export type NearbyChanged = Record<string, never>;
+
+/**
+ * NearbyFiltersChanged is sent to the user's devices when their filters change. Call Nearby.GetFilters to get
+ * the new values.
+ */
+export type NearbyFiltersChanged = Record<string, never>;
+
+/**
+ * NearbyFilters limits a user's nearby list to the users who match every filter that is set. A profile field
+ * that is hidden from the user counts as empty, so a filter cannot reveal it.
+ */
+export interface NearbyFilters {
+  /** The largest `within_km` to list: 2, 5, 10 or 25. Zero means no limit. */
+  max_km?: number;
+  /** Any of "woman", "man" and "non-binary". Empty means everyone. */
+  genders?: string[];
+  /** Lists only users with an avatar. */
+  with_photo?: boolean;
+  /** Lists only users who share an interest. Ignored if the user has no tags or has paused matching. */
+  with_shared_interests?: boolean;
+}
+
+export interface PutPlaceRequest {
+  request_id?: string;
+  conversation_id: number;
+  /** In degrees. Both coordinates are rounded to 5 decimal places, about one meter. */
+  latitude?: number;
+  longitude?: number;
+  /** When to remove the place, in Unix milliseconds, at most a year ahead. Zero means never. */
+  until?: number;
+}
+
+export type PutPlaceResponse = Record<string, never>;
+
+export interface RemovePlaceRequest {
+  request_id?: string;
+  conversation_id: number;
+}
+
+export type RemovePlaceResponse = Record<string, never>;
+
+export interface GetPlaceRequest {
+  conversation_id: number;
+}
+
+export interface GetPlaceResponse {
+  /** Unset if the conversation does not exist, is not on the map, or is hidden from the caller. */
+  place?: Place;
+}
+
+export interface AroundPlacesRequest {
+  /** The low 52 bits (the last 13 hex digits) of a resolution 5 H3 cell. */
+  district: number;
+  /** The cursor from the previous page. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The default and maximum are 50. */
+  limit?: number;
+}
+
+export interface AroundPlacesResponse {
+  /**
+   * Roughly ordered from most to fewest members. A place whose member count changes between requests may
+   * be repeated or skipped.
+   */
+  places?: Place[];
+  /** The cursor for the next page. Keep paging until it is empty, even after a short page. */
+  cursor?: string;
+}
+
+export type OwnPlacesRequest = Record<string, never>;
+
+export interface OwnPlacesResponse {
+  conversation_ids?: number[];
+}
+
+/** A Place is the public information about a conversation on the map. */
+export interface Place {
+  conversation_id?: number;
+  type?: ConversationType;
+  name?: string;
+  /** The ref of a group's or channel's photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
+  members?: number;
+  latitude?: number;
+  longitude?: number;
+  /** When the place expires, in Unix milliseconds. Zero means never. */
+  until?: number;
+}
+
+/**
+ * PlaceChanged is sent to a conversation's members when it is added to the map, moved or removed. It omits
+ * the coordinates to keep them out of the event log; call Places.Get for them.
+ */
+export type PlaceChanged = Record<string, never>;
+
+/** A Topology is the path of a call's media. It is fixed when the call starts. */
+export type CallStateTopology =
+  /** Each pair of devices has a connection. The device with the higher participant ID makes the offer. */
+  | 'MESH'
+  /** Each device connects to the operator's LiveKit server. */
+  | 'SFU';
+
+/** CallState describes a call to the conversation's members. */
+export interface CallState {
+  /** Never reused within the conversation. Below 2^53. */
+  call_id?: number;
+  /** Increases with each change. Ignore older states of the same call. */
+  version?: number;
+  /** Whether it was started as a video call. */
+  video?: boolean;
+  caller_id?: string;
+  /** Unix milliseconds. */
+  started_at?: number;
+  /** When a second participant first joined, in Unix milliseconds, or 0. */
+  answered_at?: number;
+  participants?: CallParticipant[];
+  /** Whether all devices must hide their IP addresses, with iceTransportPolicy "relay". It is true until the answer. */
+  relay_only?: boolean;
+  /** Increases when the call moves to another relay. Call Servers and restart ICE. */
+  relay_version?: number;
+  topology?: CallStateTopology;
+  max_participants?: number;
+  /** Whether devices must verify each other over Olm before they send or play media. */
+  verification_required?: boolean;
+  /** Set once the call has ended. */
+  outcome?: CallRecordOutcome;
+}
+
+export type CallParticipantState =
+  | 'STATE_UNSPECIFIED'
+  /** The member was called. This does not reveal whether a device rings. */
+  | 'RINGING'
+  | 'JOINED'
+  | 'DECLINED'
+  | 'BUSY'
+  | 'MISSED'
+  | 'LEFT';
+
+/** A CallParticipant is a member who was called or has joined. */
+export interface CallParticipant {
+  user_id?: string;
+  state?: CallParticipantState;
+  /** Set while JOINED. Each Join gets a higher ID. */
+  participant_id?: number;
+}
+
+export interface JoinCallRequest {
+  conversation_id: number;
+  request_id?: string;
+  call_id?: number;
+  video?: boolean;
+  /**
+   * The members of a group to ring when the call starts. By default, a group with up to 16 members rings all of
+   * them. A direct call always rings the other user. Ringing ends after 45 seconds.
+   */
+  ring?: string[];
+}
+
+export interface JoinCallResponse {
+  call?: CallState;
+  participant_id?: number;
+}
+
+export type LeaveCallRequestReason =
+  /** From the joined device. Before the answer, it cancels the call. */
+  | 'HANG_UP'
+  /** From any device of a ringing user. */
+  | 'DECLINE'
+  /** Like DECLINE, from a device that is in another call. */
+  | 'BUSY'
+  /** From the joined device, which could not connect to its peer or verify it. */
+  | 'FAILED';
+
+export interface LeaveCallRequest {
+  conversation_id: number;
+  request_id?: string;
+  call_id?: number;
+  reason?: LeaveCallRequestReason;
+}
+
+export type LeaveCallResponse = Record<string, never>;
+
+export interface SignalCallRequest {
+  conversation_id: number;
+  call_id?: number;
+  /** A participant ID. */
+  to?: number;
+  /** The sender's sequence number for this recipient. */
+  n?: number;
+  /** At most 32 KiB. The calls guide describes the format. */
+  body?: string;
+}
+
+export type SignalCallResponse = Record<string, never>;
+
+export interface StayInCallRequest {
+  conversation_id: number;
+  call_id?: number;
+}
+
+export interface StayInCallResponse {
+  call?: CallState;
+}
+
+export interface GetCallRequest {
+  conversation_id: number;
+}
+
+export interface GetCallResponse {
+  /** Absent if there is no call. */
+  call?: CallState;
+}
+
+export type ListIncomingCallsRequest = Record<string, never>;
+
+export interface ListIncomingCallsResponse {
+  calls?: CallStarted[];
+  /** Whether the tenant allows calls. */
+  enabled?: boolean;
+}
+
+export interface CallServersRequest {
+  conversation_id?: number;
+  call_id?: number;
+}
+
+export interface CallServersResponse {
+  /** For a MESH call. */
+  ice_servers?: IceServer[];
+  /** When the credentials expire, in Unix milliseconds. */
+  expires_at?: number;
+  /** See CallState. */
+  relay_version?: number;
+  /** For an SFU call: LiveKit's WebSocket URL. */
+  sfu_url?: string;
+  /** A LiveKit access token, whose identity is the participant ID. */
+  sfu_token?: string;
+}
+
+/** An IceServer has the fields of WebRTC's RTCIceServer. */
+export interface IceServer {
+  urls?: string[];
+  username?: string;
+  credential?: string;
+}
+
+/** CallChanged is sent to a conversation's members when its call starts, changes or ends. */
+export interface CallChanged {
+  call?: CallState;
+}
+
+/** CallSignaled carries a message from Calls.Signal. Devices with another participant ID ignore it. */
+export interface CallSignaled {
+  call_id?: number;
+  /** A participant ID. */
+  from?: number;
+  to?: number;
+  n?: number;
+  body?: string;
+}
+
+/** CallStarted tells a user's devices to ring, until CallRingingStopped or `expires_at`. */
+export interface CallStarted {
+  conversation_id?: number;
+  call_id?: number;
+  video?: boolean;
+  /** Unix milliseconds. */
+  expires_at?: number;
+}
+
+/** CallRingingStopped tells a user's devices that a call was answered, declined, canceled or missed. */
+export interface CallRingingStopped {
+  conversation_id?: number;
+  call_id?: number;
+  /** The user's new state. */
+  state?: CallParticipantState;
+}
+
+export interface MissedRequest {
+  conversation_id: number;
+  /**
+   * The seq at which the range starts. If neither `from` nor `since` is set, the range starts at the first
+   * unread message.
+   */
+  from?: number;
+  /** The time at which the range starts, in Unix milliseconds. Cannot be combined with `from`. */
+  since?: number;
+  /** The number of highlights to return. Default 7, maximum 20. */
+  limit?: number;
+}
+
+/**
+ * MissedResponse summarizes a range of messages, excluding the caller's own messages and messages from
+ * users the caller has blocked.
+ */
+export interface MissedResponse {
+  conversation_id?: number;
+  /** The number of messages analyzed. */
+  messages?: number;
+  /**
+   * Whether the range exceeds 500 messages, 200 posts or 1 MiB. If so, the older part was searched only
+   * for mentions and pins.
+   */
+  partial?: boolean;
+  /** The time of the oldest message analyzed, in Unix milliseconds. */
+  since?: number;
+  /** Most important first. */
+  highlights?: Highlight[];
+  /** Up to 8 authors, most active first. */
+  writers?: MissedWriter[];
+  /** Up to 5 words that occur in several messages, most frequent first. */
+  topics?: string[];
+}
+
+export type HighlightReason =
+  | 'REASON_UNSPECIFIED'
+  | 'MENTIONS_YOU'
+  | 'REPLIES_TO_YOU'
+  /** The message was pinned within the range, though it may be older. */
+  | 'PINNED'
+  /** The message announces a meetup that has not ended. */
+  | 'MEETUP'
+  | 'POLL'
+  /** The message is a question with no replies. */
+  | 'UNANSWERED'
+  /** The message has at least 2 replies or comments. */
+  | 'DISCUSSED'
+  /** The message has at least 2 reactions. */
+  | 'LIKED'
+  | 'NAMES_A_TIME'
+  /** The message contains at least 2 words from `topics`. */
+  | 'ON_TOPIC'
+  /** A recent message, added because there were too few highlights. */
+  | 'LATEST';
+
+/** A Highlight is a selected message and the reasons why it was selected. */
+export interface Highlight {
+  quote?: Quote;
+  /** Sorted by enum value. */
+  reasons?: HighlightReason[];
+  replies?: number;
+  reactions?: number;
+}
+
+export interface MissedWriter {
+  user_id?: string;
+  messages?: number;
+}
+
+export type MissedOverviewRequest = Record<string, never>;
+
+export interface MissedOverviewResponse {
+  dialogs?: MissedResponse[];
+  /** The number of unread chats that did not fit in the overview. */
+  others?: number;
+}
+
+export interface BeginFileRequest {
+  request_id?: string;
+  /** The total size of the file. Must be greater than zero. */
+  bytes?: number;
+  /** The file name; any directory is removed. Recipients see it only if the file is sent as a document. */
+  name?: string;
+  /**
+   * The expected media type. If it is an image, audio or video type and the content is not, the upload is
+   * rejected on completion.
+   */
+  mime?: string;
+  /**
+   * If true, stores the file unchanged, including metadata such as a photo's location. Such a file can be
+   * sent only as a document.
+   */
+  original?: boolean;
+}
+
+/** BeginAttachmentRequest has the fields of BeginFileRequest. */
+export interface BeginAttachmentRequest {
+  request_id?: string;
+  bytes?: number;
+  name?: string;
+  mime?: string;
+}
+
+export interface BeginFileResponse {
+  ref?: string;
+  /** The deadline for completing the upload and using the file, in Unix milliseconds. */
+  until?: number;
+}
+
+export interface BeginAttachmentResponse {
+  ref?: string;
+  /** The deadline for completing the upload and using the file, in Unix milliseconds. */
+  until?: number;
+}
+
+export interface ListFilesRequest {
+  cursor?: string;
+  limit?: number;
+}
+
+export interface ListFilesResponse {
+  files?: FileItem[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+  /**
+   * The storage in use, including thumbnails, unfinished uploads, the attachments of encrypted chats and the files
+   * of the caller's bots. Each file counts as at least 16 KiB.
+   */
+  used_bytes?: number;
+  quota_bytes?: number;
+  max_file_bytes?: number;
+}
+
+export interface FileItem {
+  ref?: string;
+  name?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  state?: OwnFileState;
+  bytes?: number;
+  kind?: FileMetadataKind;
+  mime?: string;
+}
+
+export interface DeleteFileRequest {
+  request_id?: string;
+  ref?: string;
+}
+
+export type DeleteFileResponse = Record<string, never>;
+
+/**
+ * A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
+ * - `conversation_id` and `seq` for a message attachment
+ * - `user_id` for a user's avatar, or an image in their friend verification questions
+ * - only `conversation_id` for a group's or channel's photo, or a tribe's cover
+ * - `case_id` for a file in a case's evidence or attachments
+ * - `link`, and for a conversation also `conversation_id`, for the photo in an invite link's preview
+ * - nothing else for the caller's own file or a sticker in a pack
+ */
+export interface FilePlace {
+  ref?: string;
+  /** When `user_id` is set, a group that both users belong to, as in People.Get. */
+  conversation_id?: number;
+  seq?: number;
+  user_id?: string;
+  case_id?: number;
+  /** An invite link's token. */
+  link?: string;
+}
+
+export interface LinkFileRequest {
+  file?: FilePlace;
+}
+
+export interface LinkFileResponse {
+  /** A path and query string on this server. Append "&size=small" or "&size=medium" for a thumbnail. */
+  path?: string;
+}
+
+export interface SharedFilesRequest {
+  conversation_id: number;
+  /** Returns messages before this seq. Zero starts at the newest. */
+  before?: number;
+  /** The page size. The default is 50. */
+  limit?: number;
+}
+
+export interface SharedFilesResponse {
+  events?: Event[];
+  /** Pass this to get the next page, even if this page is empty. Zero on the last page. */
+  before?: number;
+}
+
+export interface OpenOnceRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+export interface OpenOnceResponse {
+  /** How long the calling device can download the image. */
+  seconds?: number;
+}
+
+export interface OpenableRequest {
+  conversation_id: number;
+  seq?: number;
+}
+
+export interface OpenableResponse {
+  yes?: boolean;
+}
+
+/**
+ * FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
+ * retry of the scan. Other users cannot download the file until the tenant's scanner accepts it.
+ */
+export interface FileQuarantined {
+  ref?: string;
+}
+
+/** ObjectDiscarded is emitted when no file refers to an object any longer. It is never sent to clients. */
+export interface ObjectDiscarded {
+  object?: string;
+}
+
+export type FileMetadataKind =
+  | 'DOCUMENT'
+  | 'IMAGE'
+  | 'AUDIO'
+  | 'VIDEO';
+
+export type OwnFileState =
+  | 'UPLOADING'
+  | 'READY'
+  /** The file is waiting to be scanned. */
+  | 'HELD'
+  /** The scanner rejected the file, and its content was deleted. */
+  | 'REFUSED';
+
+export interface BeginEncryptedFileRequest {
+  /** The size of the encrypted file. */
+  bytes?: number;
+}
+
+export interface BeginEncryptedFileResponse {
+  /** 32 random hex digits. */
+  id?: string;
+  /** Authorizes Delete. */
+  delete_token?: string;
+  /** When the file is deleted, in Unix milliseconds. It is always midnight UTC. */
+  expires_at?: number;
+}
+
+export interface DeleteEncryptedFileRequest {
+  id?: string;
+  delete_token?: string;
+}
+
+export type DeleteEncryptedFileResponse = Record<string, never>;
+
+export interface PinRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The seq of the message to pin. */
+  seq?: number;
+}
+
+export interface PinResponse {
+  /** The seq of the Pinned event, or 0 if the message was already pinned. */
+  seq?: number;
+}
+
+export interface UnpinRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The seq of the message to unpin. Zero unpins all messages. */
+  seq?: number;
+}
+
+export interface UnpinResponse {
+  /** The seq of the Unpinned event, or 0 if nothing changed. */
+  seq?: number;
+}
+
+export interface ListPinsRequest {
+  conversation_id: number;
+  /** Return only messages with a lower seq. Omit it for the first page. */
+  before?: number;
+}
+
+/**
+ * ListPinsResponse omits messages that were pinned while the caller was not a member. A page may be cut
+ * short to limit its size.
+ */
+export interface ListPinsResponse {
+  pins?: PinItem[];
+  /** Whether there are more pins. To fetch them, set `before` to the last message's seq. */
+  more?: boolean;
+}
+
+export interface PinItem {
+  message?: Event;
+  /** The user who pinned the message. Empty in a tribe, or if the caller cannot see the members. */
+  by?: string;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/** Pinned is sent to a conversation's members when a message is pinned. */
+export interface Pinned {
+  /** Seq of the message. */
+  seq?: number;
+}
+
+/** Unpinned is sent to a conversation's members when one or all messages are unpinned. */
+export interface Unpinned {
+  /** The seq of the message, or 0 if all messages were unpinned. */
+  seq?: number;
+}
+
+export interface FetchPreviewRequest {
+  /** An HTTP or HTTPS URL of up to 2,048 bytes, without a user name or password. */
+  url?: string;
+}
+
+export interface FetchPreviewResponse {
+  /**
+   * Absent if the page is unreachable, is on a private network, or has neither a title nor an image. Its
+   * `url` is the requested URL, even after a redirect.
+   */
+  preview?: Link;
+}
+
+export interface SetPreviewRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The seq of the message. */
+  seq?: number;
+  /** The result of Fetch. Omit it to remove the preview. */
+  preview?: Link;
+}
+
+export interface SetPreviewResponse {
+  /** The seq of the MessageEdited event, or 0 if nothing changed. */
+  seq?: number;
+}
+
+export type PreviewSettingsRequest = Record<string, never>;
+
+export interface PreviewSettingsResponse {
+  /** Whether the operator allows previews (`link_previews`). */
+  available?: boolean;
+  /** Whether previews are available, and the caller has not turned them off. */
+  enabled?: boolean;
+}
+
+export interface SetPreviewsEnabledRequest {
+  request_id?: string;
+  /** False turns previews off. They are on for a new user. */
+  enabled?: boolean;
+}
+
+export type SetPreviewsEnabledResponse = Record<string, never>;
+
+export type PushAddressProvider =
+  | 'PROVIDER_UNSPECIFIED'
+  | 'WEB_PUSH'
+  | 'FCM'
+  | 'APNS'
+  /** For other vendors. The token and notification are sent to the tenant's backend. */
+  | 'WEBHOOK';
+
+/** A PushAddress is the destination of a device's notifications. */
+export interface PushAddress {
+  provider?: PushAddressProvider;
+  /** Up to 2,048 bytes. For WEB_PUSH, the subscription's endpoint URL. */
+  token?: string;
+  /** For WEB_PUSH, the base64url `keys.p256dh` from PushSubscription.toJSON(). */
+  p256dh?: string;
+  /** For WEB_PUSH, the base64url `keys.auth` from PushSubscription.toJSON(). */
+  auth?: string;
+  /**
+   * For APNS, the app's PushKit token, in hexadecimal. If it is set, incoming calls arrive as VoIP pushes, which
+   * the app must report to CallKit. Otherwise, they arrive as alerts.
+   */
+  voip_token?: string;
+}
+
+export type GetPushRequest = Record<string, never>;
+
+export interface GetPushResponse {
+  /** The providers that Register accepts. */
+  providers?: PushAddressProvider[];
+  /** The applicationServerKey for PushManager.subscribe, in base64url. */
+  vapid_key?: string;
+  settings?: PushSettings;
+  /** The provider of the calling device's token. Unspecified if it has none. */
+  registered?: PushAddressProvider;
+}
+
+export interface RegisterPushRequest {
+  request_id?: string;
+  address?: PushAddress;
+}
+
+export type RegisterPushResponse = Record<string, never>;
+
+export interface UnregisterPushRequest {
+  request_id?: string;
+}
+
+export type UnregisterPushResponse = Record<string, never>;
+
+export interface SetPushSettingsRequest {
+  request_id?: string;
+  settings?: PushSettings;
+}
+
+export type SetPushSettingsResponse = Record<string, never>;
+
+export interface SetForegroundRequest {
+  foreground?: boolean;
+}
+
+export type SetForegroundResponse = Record<string, never>;
+
+export interface SetNotifyAllRequest {
+  request_id?: string;
+  conversation_id: number;
+  on?: boolean;
+}
+
+export type SetNotifyAllResponse = Record<string, never>;
+
+export interface GetNotifyAllRequest {
+  conversation_id: number;
+}
+
+export interface GetNotifyAllResponse {
+  on?: boolean;
+}
+
+/**
+ * PushChanged is sent to the user's devices when the notification settings change or a push token is
+ * deleted. Call Push.Get to get the new state.
+ */
+export type PushChanged = Record<string, never>;
+
+/** PushRegistered is sent to the user's devices when one of them registers or renews a push token. */
+export interface PushRegistered {
+  device_id?: string;
+}
+
+/** PushDue wakes the server's push service when a notification is ready to send. Clients can ignore it. */
+export type PushDue = Record<string, never>;
+
+/** PushGivenUp is emitted when the server drops an undelivered notification. Clients can ignore it. */
+export type PushGivenUp = Record<string, never>;
+
+export type PushSettingsPreview =
+  /** Show the sender and the text. */
+  | 'PREVIEW_UNSPECIFIED'
+  /** Show the sender and "New message". */
+  | 'SENDER'
+  /** Show only "New message". */
+  | 'NOTHING';
+
+/**
+ * PushSettings are a user's notification preferences. The zero values are the defaults. Message requests
+ * and hidden chats are never pushed. In a chat where the user is discreet, notifications show neither
+ * sender nor text.
+ */
+export interface PushSettings {
+  /** Turns off everything except security alerts, which ignore all settings but `language`. */
+  off?: boolean;
+  /**
+   * The conversation types to mute. THREAD mutes comments on the user's posts and replies to the user's
+   * comments.
+   */
+  muted_types?: ConversationType[];
+  preview?: PushSettingsPreview;
+  /** If true, mentions in muted chats are not pushed either. */
+  mute_mentions?: boolean;
+  /**
+   * The start of quiet hours, in minutes after midnight (0 to 1,439). Notifications are suppressed until
+   * `quiet_until`, which may fall on the next day. Equal values disable quiet hours.
+   */
+  quiet_from?: number;
+  quiet_until?: number;
+  /** The IANA time zone for quiet hours, such as "Europe/Berlin". The default is UTC. */
+  time_zone?: string;
+  /** The language of phrases such as "New message": "en" (default), "ru" or "zh". */
+  language?: string;
+  /** The kinds of notices about people that are not pushed. */
+  muted_people?: PersonNoticeKind[];
+}
+
+/**
+ * ReactRequest sets the caller's reactions to a message. The server normalizes each emoji to its
+ * fully-qualified form (UTS #51), so variation selectors are ignored. Different skin tones are different
+ * reactions.
+ */
+export interface ReactRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The seq of the message. Required. */
+  seq?: number;
+  /** The caller's complete set of reactions. An empty list removes them all. */
+  emoji?: string[];
+}
+
+export interface ReactResponse {
+  /** The seq at which the change took effect, or 0 if nothing changed. */
+  seq?: number;
+}
+
+export interface ListReactionsRequest {
+  conversation_id: number;
+  seqs?: number[];
+}
+
+/**
+ * ListReactionsResponse contains the requested messages that are visible to the caller and have reactions.
+ * It omits reactions that changed while the caller was not a member.
+ */
+export interface ListReactionsResponse {
+  messages?: MessageReactions[];
+}
+
+export interface MessageReactions {
+  /** Seq of the message. */
+  seq?: number;
+  /** Ordered by each emoji's first use. */
+  counts?: ReactionCount[];
+  /** The caller's reactions. */
+  mine?: string[];
+}
+
+export interface ReactionCount {
+  emoji?: string;
+  count?: number;
+  /**
+   * Up to 3 users who reacted with this emoji. Empty for tribe posts and comments, or if the caller cannot
+   * see the members.
+   */
+  user_ids?: string[];
+}
+
+export interface ReactionActorsRequest {
+  conversation_id: number;
+  seq?: number;
+  /** Return only users who reacted with this emoji. Empty means any emoji. */
+  emoji?: string;
+  cursor?: string;
+  limit?: number;
+}
+
+export interface ReactionActorsResponse {
+  actors?: ReactionActor[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface ReactionActor {
+  user_id?: string;
+  emoji?: string[];
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * Reacted is sent to a conversation's members when a message's reactions change. It omits the emoji, so
+ * that removed reactions are not kept in the log. Get the counts from ReactionCountsChanged or List.
+ */
+export interface Reacted {
+  /** Seq of the message. */
+  seq?: number;
+}
+
+/**
+ * ReactionCountsChanged sends the new counts to connected members after a Reacted event, if every member
+ * can see the message.
+ */
+export interface ReactionCountsChanged {
+  /** Seq of the message. */
+  seq?: number;
+  counts?: ReactionCount[];
+}
+
+export interface SetReminderRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+  /** The due time in Unix milliseconds, at most 366 days ahead. A past time fires immediately. */
+  at?: number;
+}
+
+export type SetReminderResponse = Record<string, never>;
+
+export interface CancelReminderRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+}
+
+export type CancelReminderResponse = Record<string, never>;
+
+export type ListRemindersRequest = Record<string, never>;
+
+export interface ListRemindersResponse {
+  reminders?: ReminderItem[];
+}
+
+export interface ReminderItem {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** Whether the reminder has fired. */
+  due?: boolean;
+  /** Absent if the message was deleted, is no longer readable, or is in a hidden dialog. */
+  quote?: Quote;
+}
+
+/**
+ * RemindersChanged is sent to a user's devices when a reminder is set or canceled. Call Reminders.List for
+ * the new state.
+ */
+export type RemindersChanged = Record<string, never>;
+
+/** ReminderDue is sent to a user's devices when a reminder is due. */
+export interface ReminderDue {
+  conversation_id?: number;
+  /** The seq of the message. */
+  seq?: number;
+}
+
+export type SearchFilterKind =
+  /** Any kind of message. */
+  | 'KIND_UNSPECIFIED'
+  /** Includes albums and posts that contain an image. */
+  | 'IMAGE'
+  /** Includes albums and posts that contain a video. */
+  | 'VIDEO'
+  | 'VOICE'
+  | 'FILE'
+  /** Includes text messages that contain a link. */
+  | 'LINK'
+  | 'LOCATION';
+
+/**
+ * SearchFilter selects the messages that match all of its fields. At least one of `words`, `from` and
+ * `kind` is required.
+ */
+export interface SearchFilter {
+  /**
+   * The query: up to 16 words and 256 characters. It is matched against message text, captions, file names
+   * and link titles, ignoring case and accents.
+   *
+   * English and Russian words also match their inflected forms, and words of 3 or more letters match as
+   * prefixes. Chinese, Japanese, Korean and Thai text matches anywhere in a sentence. Use "quotation
+   * marks" for an exact phrase. If nothing matches, the search is retried allowing one typo, after the
+   * first letter, in each word of 4 or more letters.
+   */
+  words?: string;
+  /** The author's user ID. */
+  from?: string;
+  /** Matches messages sent at or after this time, in Unix milliseconds. */
+  since?: number;
+  /** Matches messages sent before this time, in Unix milliseconds. Zero means no limit. */
+  before?: number;
+  kind?: SearchFilterKind;
+  /** If true, searches only the posts of tribes and pages. */
+  without_comments?: boolean;
+}
+
+export interface SearchMessagesRequest {
+  filter?: SearchFilter;
+  /** The cursor from the previous page of the same `filter`. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. Default 20, maximum 50. */
+  limit?: number;
+}
+
+export interface SearchWithinRequest {
+  conversation_id: number;
+  filter?: SearchFilter;
+  /** The cursor from the previous page of the same `filter`. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. Default 20, maximum 50. */
+  limit?: number;
+}
+
+export interface SearchMessagesResponse {
+  found?: FoundMessage[];
+  /**
+   * The cursor for the next page. In a very long history, a page can be short or empty, so keep paging
+   * until the cursor is empty.
+   */
+  cursor?: string;
+  /** Whether the results are approximate matches, because nothing matched exactly. */
+  fuzzy?: boolean;
+  /**
+   * The approximate number of messages that were skipped because they are not indexed yet. If nonzero,
+   * retry later for complete results.
+   */
+  unindexed?: number;
+  /** Whether comments on older posts were skipped. Use Search.Within to search them. */
+  older_comments?: boolean;
+}
+
+/**
+ * A FoundMessage is a search result with an excerpt. To load the full message, call Messages.History with
+ * `around`. If `comment` is set, `conversation_id` and `seq` identify the post, and the other fields
+ * describe the comment.
+ */
+export interface FoundMessage {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** The author's user ID. Empty if the message has no author. */
+  by?: string;
+  kind?: SearchFilterKind;
+  /** Up to 160 characters around the first match, with "…" marking truncation. */
+  excerpt?: string;
+  /** Up to 16 ranges of `excerpt` to highlight. */
+  words?: FoundWord[];
+  /** Whether `by` forwarded the message rather than wrote it. */
+  forwarded?: boolean;
+  /** Whether a model wrote the message. Clients must label such messages. */
+  generated?: boolean;
+  /** The comment's seq in its thread. Zero if the result is not a comment. */
+  comment?: number;
+  /** For a comment, the ID of its thread. */
+  thread_id?: number;
+  /** For a comment, the time of its post in Unix milliseconds, which determines the sort order. */
+  post_at?: number;
+}
+
+/** A FoundWord is a matching range in an excerpt, measured in UTF-16 code units like TextEntity. */
+export interface FoundWord {
+  offset?: number;
+  length?: number;
+}
+
+export interface SearchNamesRequest {
+  /** Each word must be a prefix of the username or of a word in the name. If nothing matches, one typo is allowed. */
+  words?: string;
+  /** The cursor from the previous page. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface SearchNamesResponse {
+  people?: PersonItem[];
+  conversations?: FoundConversation[];
+  /** Empty on the last page. Each page scans up to 1,000 names and may have no matches. */
+  cursor?: string;
+}
+
+export interface FoundConversation {
+  conversation_id?: number;
+  type?: ConversationType;
+  name?: string;
+  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
+  members?: number;
+}
+
+export interface SearchMembersRequest {
+  conversation_id?: number;
+  /** Each word must be a prefix of the username or of a word in the name. */
+  words?: string;
+  cursor?: string;
+}
+
+export interface SearchMembersResponse {
+  people?: PersonItem[];
+  /** Empty on the last page. Each page scans up to 1,000 names and may have no matches. */
+  cursor?: string;
+}
+
+export type FrequentRequest = Record<string, never>;
+
+export interface FrequentResponse {
+  /** Up to 30 direct chats, most frequent first. */
+  people?: FrequentDialog[];
+  /** Up to 30 groups, channels and tribes, most frequent first. */
+  groups?: FrequentDialog[];
+  /** Whether the caller has turned the list off with SetFrequent. */
+  off?: boolean;
+}
+
+export interface FrequentDialog {
+  conversation_id?: number;
+  /** For a direct chat, the other user's ID. */
+  peer?: string;
+}
+
+export interface SetFrequentRequest {
+  request_id?: string;
+  on?: boolean;
+}
+
+export type SetFrequentResponse = Record<string, never>;
+
+export interface ForgetFrequentRequest {
+  request_id?: string;
+  conversation_id?: number;
+}
+
+export type ForgetFrequentResponse = Record<string, never>;
+
+/** A StickerPack is a named, ordered set of stickers. */
+export interface StickerPack {
+  /** An unguessable ID, or "builtin" for the pack that every user has. */
+  pack_id?: string;
+  /** The name that its creator chose. */
+  title?: string;
+  /** In display order. Stickers.List returns only the first one. */
+  stickers?: Sticker[];
+  /** The number of stickers in the whole pack. */
+  sticker_count?: number;
+  /** Whether the caller created the pack. */
+  mine?: boolean;
+}
+
+/** A StickerSource defines one sticker of a pack. */
+export interface StickerSource {
+  /**
+   * An image that the caller has uploaded, of at most 512 × 512 pixels and 1 MiB. An upload can be in only
+   * one pack.
+   */
+  ref?: string;
+  /** Optional. It represents the sticker where the image is not shown. */
+  emoji?: string;
+}
+
+export type ListStickersRequest = Record<string, never>;
+
+export interface ListStickersResponse {
+  /** The most recently installed pack is first, and the built-in pack is last. */
+  packs?: StickerPack[];
+  /** Up to 20 stickers, most recently sent first. */
+  recent?: Sticker[];
+}
+
+export interface GetStickerPackRequest {
+  /** From Stickers.List, a shared link, or the `pack` field of a received sticker. */
+  pack_id?: string;
+}
+
+export interface GetStickerPackResponse {
+  /** The pack with all of its stickers. */
+  pack?: StickerPack;
+  /** Whether the pack is in the caller's list. */
+  installed?: boolean;
+}
+
+export interface CreateStickerPackRequest {
+  request_id?: string;
+  /** 1 to 64 characters. */
+  title?: string;
+  /** Up to 120 stickers, in display order. */
+  stickers?: StickerSource[];
+}
+
+export interface CreateStickerPackResponse {
+  /** Share this ID to let other users install the pack. */
+  pack_id?: string;
+}
+
+export interface UpdateStickerPackRequest {
+  request_id?: string;
+  /** A pack that the caller created. */
+  pack_id?: string;
+  /** 1 to 64 characters. */
+  title?: string;
+  /** Up to 120 stickers, in display order. Omitted stickers are removed. */
+  stickers?: StickerSource[];
+}
+
+export type UpdateStickerPackResponse = Record<string, never>;
+
+export interface DeleteStickerPackRequest {
+  request_id?: string;
+  /** A pack that the caller created. */
+  pack_id?: string;
+}
+
+export type DeleteStickerPackResponse = Record<string, never>;
+
+export interface InstallStickerPackRequest {
+  request_id?: string;
+  /** From a shared link, or the `pack` field of a received sticker. */
+  pack_id?: string;
+}
+
+export type InstallStickerPackResponse = Record<string, never>;
+
+export interface UninstallStickerPackRequest {
+  request_id?: string;
+  /** The call succeeds even if this pack is not installed. */
+  pack_id?: string;
+}
+
+export type UninstallStickerPackResponse = Record<string, never>;
+
+export interface ClearRecentStickersRequest {
+  request_id?: string;
+}
+
+export type ClearRecentStickersResponse = Record<string, never>;
+
+export interface TakeDownStickerPackRequest {
+  request_id?: string;
+  /** From a shared link, or the `pack` field of a reported sticker. */
+  pack_id?: string;
+}
+
+export type TakeDownStickerPackResponse = Record<string, never>;
+
+/**
+ * StickersChanged is sent to a user's devices when their own packs, their list of installed packs or their
+ * recent stickers change. Call Stickers.List for the new state. Changes to other users' packs cause no event.
+ */
+export type StickersChanged = Record<string, never>;
+
+export interface SetAutoDeleteRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The time from sending to deletion. Zero turns off auto-delete. */
+  seconds?: number;
+}
+
+/**
+ * SetAutoDeleteResponse contains the seq of the AutoDeleteChanged event, or 0 if the setting was
+ * unchanged.
+ */
+export interface SetAutoDeleteResponse {
+  seq?: number;
+}
+
+export interface AutoDeleteRequest {
+  conversation_id: number;
+}
+
+export interface AutoDeleteResponse {
+  seconds?: number;
+}
+
+export interface ScheduleRequest {
+  conversation_id: number;
+  request_id?: string;
+  content?: Content;
+  reply?: Reply;
+  /** When to send the message, in Unix milliseconds. */
+  at?: number;
+  /** Notify the recipients without a sound. */
+  silent?: boolean;
+}
+
+export interface ScheduleResponse {
+  id?: number;
+}
+
+/** ChangeScheduledRequest changes only the fields that are set. */
+export interface ChangeScheduledRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The ID that Schedule returned. */
+  id?: number;
+  content?: Content;
+  /** The new send time in Unix milliseconds. Zero keeps the current time. */
+  at?: number;
+  /** Send the message immediately and ignore `at`. */
+  now?: boolean;
+}
+
+export type ChangeScheduledResponse = Record<string, never>;
+
+export interface CancelScheduledRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The ID that Schedule returned. */
+  id?: number;
+}
+
+export type CancelScheduledResponse = Record<string, never>;
+
+export interface ScheduledRequest {
+  conversation_id: number;
+  /** Return messages with a greater ID. Omit it for the first page. */
+  after?: number;
+}
+
+/** ScheduledResponse lists messages in creation order. A page may be cut short to limit its size. */
+export interface ScheduledResponse {
+  messages?: ScheduledItem[];
+  /** Whether there are more messages. To fetch them, set `after` to the last ID. */
+  more?: boolean;
+}
+
+export interface ScheduledItem {
+  id?: number;
+  content?: Content;
+  reply?: Reply;
+  /** When to send the message, in Unix milliseconds. */
+  at?: number;
+  /**
+   * Whether the message predates an account recovery. It is not sent unless the caller confirms it with
+   * ChangeScheduled.
+   */
+  stopped?: boolean;
+  /** Whether sending failed. The message is deleted 7 days later unless it is rescheduled. */
+  refused?: boolean;
+  /** Whether the recipients are notified without a sound. */
+  silent?: boolean;
+}
+
+/** AutoDeleteChanged is sent to a conversation's members when its auto-delete timer changes. */
+export interface AutoDeleteChanged {
+  /** Zero means that auto-delete is off. */
+  seconds?: number;
+}
+
+/**
+ * ScheduledChanged is sent to a user's devices when their scheduled messages change. Call Scheduled for
+ * the new list.
+ */
+export type ScheduledChanged = Record<string, never>;
+
+export type Activity =
+  /** Typing. */
+  | 'ACTIVITY_UNSPECIFIED'
+  /** Recording a voice message. */
+  | 'RECORDING'
+  /** Uploading an image, a video or a file. */
+  | 'UPLOADING'
+  /** The activity has ended. */
+  | 'IDLE';
+
+export interface TypeRequest {
+  conversation_id: number;
+  /** Optional, because repeating the request is harmless. */
+  request_id?: string;
+  activity?: Activity;
+}
+
+export type TypeResponse = Record<string, never>;
+
+/**
+ * Typed is sent to a conversation's connected members when a user is typing, recording or uploading. Show
+ * it for 6 seconds, or until that user's next Typed event or message. In groups of more than 16 members, it can
+ * arrive up to 2 seconds late.
+ */
+export interface Typed {
+  activity?: Activity;
 }
 
 export type StaffRolesRequest = Record<string, never>;
@@ -5640,784 +12504,6 @@ export interface CaseDeadlineAlert {
   due_at?: number;
 }
 
-export interface ListUsersRequest {
-  /** The previous page's cursor. Empty for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is `page_items`. */
-  limit?: number;
-}
-
-export interface ListUsersResponse {
-  users?: ListedUser[];
-  /** Empty on the last page. */
-  cursor?: string;
-  /** The number of users on all pages. */
-  total?: number;
-}
-
-/** A ListedUser is an item of Users.List. */
-export interface ListedUser {
-  user_id?: string;
-  /** Unix milliseconds. */
-  created_at?: number;
-  suspended?: boolean;
-  first_name?: string;
-}
-
-export interface ListGroupsRequest {
-  /** The previous page's cursor. Empty for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is `page_items`. */
-  limit?: number;
-}
-
-export interface ListGroupsResponse {
-  groups?: ListedConversation[];
-  /** Empty on the last page. */
-  cursor?: string;
-  /** The number of groups on all pages. */
-  total?: number;
-}
-
-export interface ListRoomsRequest {
-  /** The previous page's cursor. Empty for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is `page_items`. */
-  limit?: number;
-}
-
-export interface ListRoomsResponse {
-  rooms?: ListedConversation[];
-  /** Empty on the last page. */
-  cursor?: string;
-  /** The number of rooms on all pages. */
-  total?: number;
-}
-
-/** A ListedConversation is an item of Groups.List or Rooms.List. */
-export interface ListedConversation {
-  conversation_id?: number;
-  type?: ConversationType;
-  name?: string;
-  owner_id?: string;
-  /** For a room, the current number of occupants. */
-  members?: number;
-  /** Unix milliseconds. */
-  created_at?: number;
-}
-
-export interface CreateUserRequest {
-  user_id: string;
-}
-
-export interface CreateUserResponse {
-  created?: boolean;
-}
-
-export interface GetUserRequest {
-  user_id: string;
-}
-
-export interface GetUserResponse {
-  /** Unix milliseconds. */
-  created_at?: number;
-  online?: boolean;
-  /** The reason for the suspension. Empty if the user is not suspended. */
-  suspended_for?: string;
-  first_name?: string;
-  /** Sorted by key. */
-  metadata?: UserAttribute[];
-}
-
-export interface SetUserPasswordRequest {
-  user_id?: string;
-  /** 1 to 256 characters. */
-  password?: string;
-  /** Creates the user, and fails with `user_exists` if the ID is taken. */
-  create?: boolean;
-}
-
-export type SetUserPasswordResponse = Record<string, never>;
-
-export interface SetUserMetadataRequest {
-  request_id?: string;
-  user_id: string;
-  /** An empty value deletes the attribute. */
-  attributes?: UserAttribute[];
-  /** Deletes all other attributes. */
-  replace?: boolean;
-}
-
-export type SetUserMetadataResponse = Record<string, never>;
-
-export interface UserAttribute {
-  key?: string;
-  value?: string;
-}
-
-export interface SuspendUserRequest {
-  request_id?: string;
-  user_id: string;
-  /** Shown to the suspended user. */
-  reason?: string;
-}
-
-export type SuspendUserResponse = Record<string, never>;
-
-export interface ReinstateUserRequest {
-  request_id?: string;
-  user_id: string;
-}
-
-export type ReinstateUserResponse = Record<string, never>;
-
-export interface UserTokenRequest {
-  user_id?: string;
-  device_id?: string;
-  /** The token's lifetime in seconds, up to `token_max_ttl`. Defaults to `access_token_ttl`. */
-  expires_in?: number;
-}
-
-export interface UserTokenResponse {
-  access_token?: string;
-}
-
-/**
- * BotDraftChanged is sent to a user while a bot generates a message for their direct conversation. Show it
- * for 30 seconds, or until the bot's next draft or message.
- */
-export interface BotDraftChanged {
-  /** The whole text so far. If it is empty, show a placeholder such as "Thinking…". */
-  text?: Text;
-  /** The conversation's last seq. Ignore the draft if the bot has sent a later message. */
-  after_seq?: number;
-}
-
-export interface CreatePollRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Up to 300 characters. */
-  question?: string;
-  /** 1 to 12 options of up to 100 characters each. */
-  options?: string[];
-  /** Whether the voters are hidden from everyone. */
-  anonymous?: boolean;
-  /** Whether users can select several options. Not allowed in a quiz. */
-  multiple?: boolean;
-  /** Makes the poll a quiz, and specifies the correct answer. */
-  quiz?: PollQuiz;
-  /**
-   * The time until the poll closes automatically, up to 2,628,000 seconds (about a month). Zero keeps it
-   * open until Close is called.
-   */
-  seconds?: number;
-  /** As in SendRequest. */
-  readers?: Readers;
-  /** As in SendRequest. */
-  auto_delete_seconds?: number;
-  /** As in SendRequest. */
-  reply?: Reply;
-  /** As in SendRequest. */
-  silent?: boolean;
-  /** As in SendRequest. */
-  markup?: ReplyMarkup;
-}
-
-/**
- * PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
- * vote, and to everyone after the poll closes.
- */
-export interface PollQuiz {
-  /** The 1-based number of the correct option. */
-  option?: number;
-  /** Up to 200 characters. */
-  explanation?: string;
-}
-
-export interface CreatePollResponse {
-  /** Seq of the message. */
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-/**
- * PollVoteRequest contains all options that the caller votes for. It replaces their earlier
- * vote; without options, it withdraws that vote. In a quiz, the first vote is final.
- */
-export interface PollVoteRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Seq of the poll's message. */
-  seq?: number;
-  /** The 1-based numbers of the selected options. */
-  options?: number[];
-}
-
-/** PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged. */
-export interface PollVoteResponse {
-  seq?: number;
-}
-
-export interface ClosePollRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Seq of the poll's message. */
-  seq?: number;
-}
-
-export interface ClosePollResponse {
-  /** The seq of the PollClosed event, or 0 if the poll was already closed. */
-  seq?: number;
-}
-
-export interface ListPollsRequest {
-  conversation_id: number;
-  /** Seqs of up to 16 messages. */
-  seqs?: number[];
-}
-
-/**
- * ListPollsResponse contains the requested polls that the caller may see. Messages that are
- * not polls are left out.
- */
-export interface ListPollsResponse {
-  polls?: PollItem[];
-}
-
-export interface PollItem {
-  /** Seq of the message that contains the question. */
-  seq?: number;
-  options?: string[];
-  anonymous?: boolean;
-  multiple?: boolean;
-  quiz?: boolean;
-  /** When the poll closes automatically, in Unix milliseconds, or 0 for never. */
-  closes_at?: number;
-  /** Numbers of the options that the caller voted for. */
-  mine?: number[];
-  /** Absent if the caller has left the conversation and the result has changed since. */
-  result?: PollResult;
-  /** A quiz's answer. Set once the caller has voted or the poll is closed. */
-  solution?: PollQuiz;
-}
-
-export interface PollResult {
-  /** Number of votes for each option, in the order of the options. */
-  votes?: number[];
-  /** The number of users who voted. */
-  voters?: number;
-  closed?: boolean;
-}
-
-export interface PollVotersRequest {
-  conversation_id: number;
-  /** Seq of the poll's message. */
-  seq?: number;
-  /** Return only voters for this 1-based option. Zero means all voters. */
-  option?: number;
-  cursor?: string;
-  limit?: number;
-}
-
-export interface PollVotersResponse {
-  voters?: PollVoter[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface PollVoter {
-  user_id?: string;
-  options?: number[];
-}
-
-/**
- * PollVoted is sent to a conversation's members when a poll's result changes. It reveals neither the vote
- * nor the voter; call List for the new result.
- */
-export interface PollVoted {
-  /** Seq of the poll's message. */
-  seq?: number;
-}
-
-/** PollClosed is sent to a conversation's members when a poll is closed manually or by its timer. */
-export interface PollClosed {
-  /** Seq of the poll's message. */
-  seq?: number;
-}
-
-/** BotSettings contains the settings that a bot's owner chooses. All of them are public. */
-export interface BotSettings {
-  name?: string;
-  /** Shown in the profile and in an empty chat. Up to 512 characters. */
-  description?: string;
-  /** Turns privacy mode off, so that the bot receives all messages in its groups. */
-  reads_messages?: boolean;
-  /** Whether the bot answers inline queries. */
-  inline?: boolean;
-}
-
-/** BotInfo describes a bot. */
-export interface BotInfo {
-  bot_id?: string;
-  username?: string;
-  settings?: BotSettings;
-}
-
-/** A BotCommand is an entry in a bot's command menu. */
-export interface BotCommand {
-  /** 1 to 32 lowercase letters, digits and underscores, without the slash. */
-  command?: string;
-  /** 1 to 256 characters. */
-  description?: string;
-}
-
-export interface CreateBotRequest {
-  username?: string;
-  settings?: BotSettings;
-}
-
-export interface CreateBotResponse {
-  bot?: BotInfo;
-  /** It cannot be retrieved later. */
-  token?: string;
-}
-
-export interface RotateBotTokenRequest {
-  bot_id?: string;
-}
-
-export interface RotateBotTokenResponse {
-  token?: string;
-}
-
-export type ListBotsRequest = Record<string, never>;
-
-export interface ListBotsResponse {
-  bots?: BotInfo[];
-  enabled?: boolean;
-  /** How many bots the caller can own. */
-  max_bots?: number;
-}
-
-export interface GetBotRequest {
-  bot_id: string;
-}
-
-export interface GetBotResponse {
-  bot?: BotInfo;
-}
-
-export interface ChangeBotRequest {
-  bot_id: string;
-  request_id?: string;
-  settings?: BotSettings;
-}
-
-export type ChangeBotResponse = Record<string, never>;
-
-export interface DeleteBotRequest {
-  bot_id: string;
-  request_id?: string;
-}
-
-export type DeleteBotResponse = Record<string, never>;
-
-export interface BotMenuRequest {
-  conversation_id: number;
-  /** The ISO 639-1 code of the client's language. Bots do not learn it. */
-  language?: string;
-}
-
-export interface BotMenuResponseEntry {
-  bot_id?: string;
-  commands?: BotCommand[];
-  /** Whether the bot sees all messages here. */
-  reads_messages?: boolean;
-}
-
-export interface BotMenuResponse {
-  bots?: BotMenuResponseEntry[];
-  /** Absent if the caller has no reply keyboard. */
-  keyboard?: ReplyMarkup;
-  /** The message that set the keyboard. In a group, send a button's text as a reply to it, so that the bot sees it. */
-  keyboard_seq?: number;
-}
-
-export interface PressButtonRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  /** The button's `callback_data`. */
-  data?: string;
-}
-
-export interface PressButtonResponse {
-  query_id?: string;
-}
-
-export interface DisclosedMessagesRequest {
-  conversation_id: number;
-  bot_id?: string;
-  cursor?: string;
-  limit?: number;
-}
-
-export interface DisclosedMessagesResponse {
-  messages?: Quote[];
-  /** Empty on the last page. Earlier pages can be short or empty. */
-  cursor?: string;
-}
-
-/** OwnBotsChanged is sent to a user's devices when one of their bots has been created or deleted. */
-export type OwnBotsChanged = Record<string, never>;
-
-/** CallbackAnswered is sent to the user who pressed a button. It can arrive before the reply to Bots.Press. */
-export interface CallbackAnswered {
-  query_id?: string;
-  /** An optional notice of up to 200 characters. */
-  text?: string;
-  /** Show the text in a dialog instead of a toast. */
-  show_alert?: boolean;
-}
-
-/** BotChanged tells the servers that a bot's token or settings have changed. Clients never receive it. */
-export type BotChanged = Record<string, never>;
-
-/** BotUpdatesPending tells the servers that a bot has updates to deliver. Clients never receive it. */
-export interface BotUpdatesPending {
-  /** Whether the bot has a webhook. */
-  webhook?: boolean;
-}
-
-/** BotPollStarted tells the servers to end a bot's earlier getUpdates requests. Clients never receive it. */
-export interface BotPollStarted {
-  poll_id?: number;
-}
-
-/** BotWebhookChanged tells the servers that a bot has set or deleted its webhook. Clients never receive it. */
-export type BotWebhookChanged = Record<string, never>;
-
-/**
- * BotPaymentUpdateConfirmed tells other features that a bot has confirmed a SUCCESSFUL_PAYMENT update.
- * Clients never receive it.
- */
-export interface BotPaymentUpdateConfirmed {
-  update?: BotUpdate;
-}
-
-export type BotUpdateKind =
-  | 'KIND_UNSPECIFIED'
-  | 'MESSAGE'
-  | 'EDITED_MESSAGE'
-  | 'CHANNEL_POST'
-  | 'EDITED_CHANNEL_POST'
-  /** Delivered as a message with `new_chat_members`. */
-  | 'MEMBERS_JOINED'
-  /** Delivered as a message with `left_chat_member`. */
-  | 'MEMBER_LEFT'
-  | 'CALLBACK_QUERY'
-  | 'MY_CHAT_MEMBER'
-  | 'CHAT_JOIN_REQUEST'
-  | 'POLL_ANSWER'
-  | 'INLINE_QUERY'
-  | 'SHIPPING_QUERY'
-  | 'PRE_CHECKOUT_QUERY'
-  /** Delivered as a message with `successful_payment`. */
-  | 'SUCCESSFUL_PAYMENT';
-
-/** A Status is the bot's membership in a chat. */
-export type BotUpdateStatus =
-  | 'LEFT'
-  | 'MEMBER'
-  | 'ADMINISTRATOR'
-  /** The bot is banned or blocked. */
-  | 'KICKED';
-
-/**
- * A BotUpdate is an entry in a bot's queue. It holds only references, which are resolved at delivery, so
- * the bot never receives anything that has been deleted in the meantime.
- */
-export interface BotUpdate {
-  /** The update ID. Enqueue sets it. */
-  id?: number;
-  kind?: BotUpdateKind;
-  /** Unix milliseconds. Enqueue sets it. */
-  at?: number;
-  conversation_id?: number;
-  seq?: number;
-  /** The index of an album's item. Each item is a separate update. */
-  item?: number;
-  /** The number of the user who caused the update, or 0. Messages have their own author. */
-  user?: number;
-  /** The numbers of the users who joined or left. */
-  members?: number[];
-  query_id?: string;
-  callback_data?: string;
-  /** Replaces `seq` if the button is on a message that was sent via the bot. */
-  inline_message_id?: string;
-  /** The 1-based options of a vote. Empty if it was retracted. */
-  poll_options?: number[];
-  old_status?: BotUpdateStatus;
-  new_status?: BotUpdateStatus;
-}
-
-export interface SetFavouriteRequest {
-  request_id?: string;
-  conversation_id?: number;
-  seq?: number;
-  /** True adds or moves the favorite, and false removes it. */
-  on?: boolean;
-  /** An optional folder name of up to 32 characters. */
-  folder?: string;
-}
-
-export type SetFavouriteResponse = Record<string, never>;
-
-export type ListFavouritesRequest = Record<string, never>;
-
-export interface ListFavouritesResponse {
-  favourites?: Favourite[];
-}
-
-export interface RecordBrowsingRequest {
-  conversation_id?: number;
-  /** The seq of the post, or zero for the tribe or page itself. */
-  seq?: number;
-}
-
-export type RecordBrowsingResponse = Record<string, never>;
-
-export type ListBrowsedRequest = Record<string, never>;
-
-export interface ListBrowsedResponse {
-  records?: BrowsingRecord[];
-  paused?: boolean;
-}
-
-export interface PauseBrowsingRequest {
-  request_id?: string;
-  paused?: boolean;
-}
-
-export type PauseBrowsingResponse = Record<string, never>;
-
-export interface DeleteBrowsedRequest {
-  conversation_id?: number;
-  seq?: number;
-  /** Delete all records; the other fields are ignored. */
-  all?: boolean;
-}
-
-export type DeleteBrowsedResponse = Record<string, never>;
-
-/**
- * FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
- * Favourites.List to get the new state.
- */
-export type FavouritesChanged = Record<string, never>;
-
-/** A Favourite is a reference to a post that the user has saved. */
-export interface Favourite {
-  conversation_id?: number;
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  folder?: string;
-}
-
-/** A BrowsingRecord is a reference to a post or tribe that the user has viewed. */
-export interface BrowsingRecord {
-  conversation_id?: number;
-  /** The seq of the post, or zero for the tribe or page itself. */
-  seq?: number;
-  /** The time of the most recent view, in Unix milliseconds. */
-  at?: number;
-}
-
-/** A Topology is the path of a call's media. It is fixed when the call starts. */
-export type CallStateTopology =
-  /** Each pair of devices has a connection. The device with the higher participant ID makes the offer. */
-  | 'MESH'
-  /** Each device connects to the operator's LiveKit server. */
-  | 'SFU';
-
-/** CallState describes a call to the conversation's members. */
-export interface CallState {
-  /** Never reused within the conversation. Below 2^53. */
-  call_id?: number;
-  /** Increases with each change. Ignore older states of the same call. */
-  version?: number;
-  /** Whether it was started as a video call. */
-  video?: boolean;
-  caller_id?: string;
-  /** Unix milliseconds. */
-  started_at?: number;
-  /** When a second participant first joined, in Unix milliseconds, or 0. */
-  answered_at?: number;
-  participants?: CallParticipant[];
-  /** Whether all devices must hide their IP addresses, with iceTransportPolicy "relay". It is true until the answer. */
-  relay_only?: boolean;
-  /** Increases when the call moves to another relay. Call Servers and restart ICE. */
-  relay_version?: number;
-  topology?: CallStateTopology;
-  max_participants?: number;
-  /** Whether devices must verify each other over Olm before they send or play media. */
-  verification_required?: boolean;
-  /** Set once the call has ended. */
-  outcome?: CallRecordOutcome;
-}
-
-export type CallParticipantState =
-  | 'STATE_UNSPECIFIED'
-  /** The member was called. This does not reveal whether a device rings. */
-  | 'RINGING'
-  | 'JOINED'
-  | 'DECLINED'
-  | 'BUSY'
-  | 'MISSED'
-  | 'LEFT';
-
-/** A CallParticipant is a member who was called or has joined. */
-export interface CallParticipant {
-  user_id?: string;
-  state?: CallParticipantState;
-  /** Set while JOINED. Each Join gets a higher ID. */
-  participant_id?: number;
-}
-
-export interface JoinCallRequest {
-  conversation_id: number;
-  request_id?: string;
-  call_id?: number;
-  video?: boolean;
-  /**
-   * The members of a group to ring when the call starts. By default, a group with up to 16 members rings all of
-   * them. A direct call always rings the other user. Ringing ends after 45 seconds.
-   */
-  ring?: string[];
-}
-
-export interface JoinCallResponse {
-  call?: CallState;
-  participant_id?: number;
-}
-
-export type LeaveCallRequestReason =
-  /** From the joined device. Before the answer, it cancels the call. */
-  | 'HANG_UP'
-  /** From any device of a ringing user. */
-  | 'DECLINE'
-  /** Like DECLINE, from a device that is in another call. */
-  | 'BUSY'
-  /** From the joined device, which could not connect to its peer or verify it. */
-  | 'FAILED';
-
-export interface LeaveCallRequest {
-  conversation_id: number;
-  request_id?: string;
-  call_id?: number;
-  reason?: LeaveCallRequestReason;
-}
-
-export type LeaveCallResponse = Record<string, never>;
-
-export interface SignalCallRequest {
-  conversation_id: number;
-  call_id?: number;
-  /** A participant ID. */
-  to?: number;
-  /** The sender's sequence number for this recipient. */
-  n?: number;
-  /** At most 32 KiB. The calls guide describes the format. */
-  body?: string;
-}
-
-export type SignalCallResponse = Record<string, never>;
-
-export interface StayInCallRequest {
-  conversation_id: number;
-  call_id?: number;
-}
-
-export interface StayInCallResponse {
-  call?: CallState;
-}
-
-export interface GetCallRequest {
-  conversation_id: number;
-}
-
-export interface GetCallResponse {
-  /** Absent if there is no call. */
-  call?: CallState;
-}
-
-export type ListIncomingCallsRequest = Record<string, never>;
-
-export interface ListIncomingCallsResponse {
-  calls?: CallStarted[];
-  /** Whether the tenant allows calls. */
-  enabled?: boolean;
-}
-
-export interface CallServersRequest {
-  conversation_id?: number;
-  call_id?: number;
-}
-
-export interface CallServersResponse {
-  /** For a MESH call. */
-  ice_servers?: IceServer[];
-  /** When the credentials expire, in Unix milliseconds. */
-  expires_at?: number;
-  /** See CallState. */
-  relay_version?: number;
-  /** For an SFU call: LiveKit's WebSocket URL. */
-  sfu_url?: string;
-  /** A LiveKit access token, whose identity is the participant ID. */
-  sfu_token?: string;
-}
-
-/** An IceServer has the fields of WebRTC's RTCIceServer. */
-export interface IceServer {
-  urls?: string[];
-  username?: string;
-  credential?: string;
-}
-
-/** CallChanged is sent to a conversation's members when its call starts, changes or ends. */
-export interface CallChanged {
-  call?: CallState;
-}
-
-/** CallSignaled carries a message from Calls.Signal. Devices with another participant ID ignore it. */
-export interface CallSignaled {
-  call_id?: number;
-  /** A participant ID. */
-  from?: number;
-  to?: number;
-  n?: number;
-  body?: string;
-}
-
-/** CallStarted tells a user's devices to ring, until CallRingingStopped or `expires_at`. */
-export interface CallStarted {
-  conversation_id?: number;
-  call_id?: number;
-  video?: boolean;
-  /** Unix milliseconds. */
-  expires_at?: number;
-}
-
-/** CallRingingStopped tells a user's devices that a call was answered, declined, canceled or missed. */
-export interface CallRingingStopped {
-  conversation_id?: number;
-  call_id?: number;
-  /** The user's new state. */
-  state?: CallParticipantState;
-}
-
 export interface OpenCaseRequest {
   request_id: string;
   /** For LEGAL: the order forbids telling the user, so Audit.Mine omits the case. */
@@ -6609,523 +12695,495 @@ export interface QueuedCase {
   about?: number;
 }
 
-export interface MissedRequest {
-  conversation_id: number;
-  /**
-   * The seq at which the range starts. If neither `from` nor `since` is set, the range starts at the first
-   * unread message.
-   */
-  from?: number;
-  /** The time at which the range starts, in Unix milliseconds. Cannot be combined with `from`. */
-  since?: number;
-  /** The number of highlights to return. Default 7, maximum 20. */
-  limit?: number;
-}
-
 /**
- * MissedResponse summarizes a range of messages, excluding the caller's own messages and messages from
- * users the caller has blocked.
+ * SendReportRequest identifies the reported item. Set:
+ * - `conversation_id` and `seq` for a message, post or comment, and also `item_id` for an album item
+ * - only `conversation_id` for a group, channel, room, tribe or page
+ * - `user_id` for a user, and optionally the `conversation_id` in which the caller sees them
+ * - `conversation_id`, `seq` and `decrypted` for a message in an encrypted conversation
+ * - `user_id` and `decrypted` for a message in a secret chat
+ * - `conversation_id`, `user_id` and `room_message` for a message in a room
  */
-export interface MissedResponse {
+export interface SendReportRequest {
+  /** For a comment, the ID of its thread. */
   conversation_id?: number;
-  /** The number of messages analyzed. */
-  messages?: number;
-  /**
-   * Whether the range exceeds 500 messages, 200 posts or 1 MiB. If so, the older part was searched only
-   * for mentions and pins.
-   */
-  partial?: boolean;
-  /** The time of the oldest message analyzed, in Unix milliseconds. */
-  since?: number;
-  /** Most important first. */
-  highlights?: Highlight[];
-  /** Up to 8 authors, most active first. */
-  writers?: MissedWriter[];
-  /** Up to 5 words that occur in several messages, most frequent first. */
-  topics?: string[];
-}
-
-export type HighlightReason =
-  | 'REASON_UNSPECIFIED'
-  | 'MENTIONS_YOU'
-  | 'REPLIES_TO_YOU'
-  /** The message was pinned within the range, though it may be older. */
-  | 'PINNED'
-  /** The message announces a meetup that has not ended. */
-  | 'MEETUP'
-  | 'POLL'
-  /** The message is a question with no replies. */
-  | 'UNANSWERED'
-  /** The message has at least 2 replies or comments. */
-  | 'DISCUSSED'
-  /** The message has at least 2 reactions. */
-  | 'LIKED'
-  | 'NAMES_A_TIME'
-  /** The message contains at least 2 words from `topics`. */
-  | 'ON_TOPIC'
-  /** A recent message, added because there were too few highlights. */
-  | 'LATEST';
-
-/** A Highlight is a selected message and the reasons why it was selected. */
-export interface Highlight {
-  quote?: Quote;
-  /** Sorted by enum value. */
-  reasons?: HighlightReason[];
-  replies?: number;
-  reactions?: number;
-}
-
-export interface MissedWriter {
+  request_id?: string;
+  /** An invite link token, if the caller sees only the link's preview. */
+  link?: string;
+  seq?: number;
   user_id?: string;
-  messages?: number;
-}
-
-export type MissedOverviewRequest = Record<string, never>;
-
-export interface MissedOverviewResponse {
-  dialogs?: MissedResponse[];
-  /** The number of unread chats that did not fit in the overview. */
-  others?: number;
-}
-
-/** CreateChannelRequest requires a `request_id`, from which the channel's ID is derived. */
-export interface CreateChannelRequest {
-  request_id: string;
-  name?: string;
-  /** Optional. The ref of an image that the caller has uploaded. */
-  photo?: string;
-  description?: string;
-  /** Lets anyone subscribe. If the owner is an adult, the channel also appears in Discovery. */
-  public?: boolean;
-  /** Shows the author on each post. */
-  signatures?: boolean;
-}
-
-export interface CreateChannelResponse {
-  conversation_id?: number;
-}
-
-/** ChangeChannelRequest changes only the fields that are set. Changing `signatures` affects only new posts. */
-export interface ChangeChannelRequest {
-  conversation_id: number;
-  request_id?: string;
-  signatures?: boolean;
-}
-
-export type ChangeChannelResponse = Record<string, never>;
-
-/**
- * ViewRequest adds one view to each post up to `seq` that the caller has not viewed yet. Posts from before
- * the caller subscribed are not counted.
- */
-export interface ViewRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-}
-
-export type ViewResponse = Record<string, never>;
-
-export interface ViewsRequest {
-  conversation_id: number;
-  /** The seqs of 1 to 100 posts. The lowest and highest can differ by at most 1,024. */
-  seqs?: number[];
-}
-
-/** ViewsResponse contains entries only for posts that exist and are visible to the caller. */
-export interface ViewsResponse {
-  posts?: PostViews[];
-}
-
-export interface PostViews {
-  seq?: number;
-  views?: number;
-}
-
-/** ChannelCreated is the first event of a channel. */
-export interface ChannelCreated {
-  name?: string;
-}
-
-/**
- * SubscriberLeft is sent when a subscriber leaves or is removed. It does not identify the subscriber, and
- * is the last event they receive from the channel.
- */
-export type SubscriberLeft = Record<string, never>;
-
-/** AdminsChanged is sent when a channel's owner or admins change. Call Groups.Members for the current list. */
-export type AdminsChanged = Record<string, never>;
-
-/**
- * ChannelChanged is sent to subscribers when a channel-specific setting changes. It contains the current
- * values.
- */
-export interface ChannelChanged {
-  signatures?: boolean;
-}
-
-/** A CommentItem is a comment as the caller sees it. */
-export interface CommentItem {
-  /** The comment's seq in the thread. */
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /** The author's user ID. */
-  by?: string;
+  reason?: CaseReason;
+  /** Optional details, up to 1,024 characters. */
+  text?: string;
+  item_id?: number;
+  /** Also copies up to five earlier messages or comments that the caller can read. */
+  include_earlier?: boolean;
+  /** Up to five earlier messages, oldest first, followed by the reported message. */
+  decrypted?: DecryptedMessage[];
+  room_message?: Content;
   /**
-   * The comment's content. A deleted or hidden comment that has replies is returned as a placeholder
-   * without `content`, `at` or `by`.
+   * Screenshots or documents, as in OpenCaseRequest. Only staff see them, so a report with attachments always reaches
+   * staff.
    */
-  content?: Content;
-  /** Unix milliseconds. Zero if never edited. */
-  edited_at?: number;
-  /** The seq of the top-level comment that this reply belongs to. Zero for a top-level comment. */
-  parent?: number;
-  /** The ID of the user being replied to. Empty if the caller cannot read their comment. */
-  answers?: string;
-  /** The number of replies, including replies hidden from the caller. */
-  replies?: number;
-  likes?: number;
-  /** Whether the caller liked the comment. */
-  liked?: boolean;
-  /** See MessageSent.forwarded. Clients must display it. */
-  forwarded?: Forwarded;
-  /** See MessageSent.generated. Clients must display it. */
-  generated?: Generated;
+  attachments?: string[];
 }
+
+export type SendReportResponse = Record<string, never>;
 
 /**
- * ListCommentsResponse is a page of comments. A page can be short or empty; keep paging until `cursor` is
- * empty.
+ * A DecryptedMessage is an end-to-end encrypted message that a reporter discloses. It is marked as unverified
+ * unless it matches the commitment that its author sent.
  */
-export interface ListCommentsResponse {
-  comments?: CommentItem[];
-  cursor?: string;
-  /** The thread's conversation ID. Zero if there are no comments; call Open to get it. */
-  thread_id?: number;
-  /** The number of comments in the thread, including replies. */
-  total?: number;
-  /** Why the caller cannot comment. Absent if commenting is allowed. */
-  comment_error?: ErrorInfo;
-  /** Whether the caller can delete other users' comments. */
-  deletes?: boolean;
-}
-
-/** A PostItem is a post as the caller sees it. */
-export interface PostItem {
-  conversation_id?: number;
+export interface DecryptedMessage {
+  /** The seq of the message, or of its last edit. Zero in a secret chat. */
   seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /** The author's user ID. Empty if their account was erased or the app sent the post. */
-  by?: string;
-  /** The author's rank in the tribe. Visible only to members. */
-  role?: Role;
-  content?: Content;
-  /** Unix milliseconds. Zero if never edited. */
-  edited_at?: number;
-  /** The post's audience. Only the author sees the list of chosen users. */
-  readers?: Readers;
-  likes?: number;
-  /** Whether the caller liked the post. */
-  liked?: boolean;
-  /** The number of comments, including comments hidden from the caller. */
-  comments?: number;
-  /** Up to 2 recent comments, oldest first. */
-  latest?: CommentItem[];
-  comments_closed?: boolean;
-  /** For a post on a page, the owner's user ID. */
-  page_of?: string;
-  /** For a post in a tribe, the tribe's name. */
-  tribe?: string;
+  /** The 32-byte commitment key. Empty in a secret chat. */
+  key?: string;
+  /** The decrypted JSON payload, unchanged. At most 20 KiB. */
+  payload?: string;
+  /** In a secret chat: whether the reporter wrote this earlier message. */
+  own?: boolean;
   /**
-   * The number of unique viewers (see Posts.View), or zero if there are fewer than 5. Counts above 500 are
-   * estimates, accurate to about 5%.
+   * The refs of its attachments, which the reporter has decrypted and uploaded. They are always unverified.
+   * A report can have up to 10.
    */
-  views?: number;
-  /** See MessageSent.forwarded. Clients must display it. */
-  forwarded?: Forwarded;
-  /** See MessageSent.generated. Clients must display it. */
-  generated?: Generated;
-  /** Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>. */
-  on_web?: boolean;
+  uploads?: string[];
 }
 
 /**
- * ListPostsResponse is a page of posts. A page can be short or empty; keep paging until `cursor` is empty.
- * The list is empty if the conversation does not exist or the caller cannot read it.
+ * ReportsChanged is sent to a tribe's moderators when a case enters, changes in or leaves their queue. Call
+ * Cases.List to refresh.
  */
-export interface ListPostsResponse {
-  posts?: PostItem[];
-  cursor?: string;
-}
+export type ReportsChanged = Record<string, never>;
 
-export interface OpenThreadRequest {
-  /** The ID of the tribe or page. */
-  conversation_id: number;
-  /** The post's seq. */
-  seq?: number;
-}
-
-export interface OpenThreadResponse {
-  conversation_id?: number;
-}
-
-export type ListCommentsRequestOrder =
-  /** Defaults to OLDEST. */
-  | 'ORDER_UNSPECIFIED'
-  | 'OLDEST'
-  | 'LATEST'
-  /** Most likes and replies first. Lists of replies are sorted as with OLDEST. */
-  | 'HOT';
-
-/**
- * ListCommentsRequest selects a page of comments. New comments do not shift later pages. With HOT, a
- * comment that receives a like or reply between requests can be skipped or repeated.
- */
-export interface ListCommentsRequest {
-  /** The ID of the tribe or page. */
-  conversation_id: number;
-  /** The post's seq. */
-  seq?: number;
-  /** If set, lists the replies to the comment with this seq. */
-  parent?: number;
-  order?: ListCommentsRequestOrder;
+export interface ListSanctionsRequest {
   /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The page size, up to 100. Defaults to 20. */
-  limit?: number;
-  /**
-   * The seq of a comment to start at, for deep links. If it is a reply and `parent` is not set, the page
-   * starts at its top-level comment. Applies only with OLDEST and no cursor, and is ignored if the caller
-   * cannot read the comment.
-   */
-  from?: number;
 }
 
-/** ThreadOpened is the first event of a thread. It is not delivered to clients. */
-export type ThreadOpened = Record<string, never>;
-
-/**
- * Commented is sent to a thread's subscribers when comments are added, edited or deleted, at most once per
- * second.
- */
-export interface Commented {
-  /** The number of comments in the thread, including replies. */
-  total?: number;
-  /**
-   * Whether the thread is too active, or its audience too large, for automatic reloading. If true, show
-   * the number of new comments and load them only when the user asks.
-   */
-  busy?: boolean;
-}
-
-export interface GiveConsentRequest {
-  request_id?: string;
-  purpose?: string;
-  /** The version of the text that the user was shown, from ConsentItem. It must be the current version. */
-  version?: number;
-}
-
-export type GiveConsentResponse = Record<string, never>;
-
-export interface WithdrawConsentRequest {
-  request_id?: string;
-  purpose?: string;
-}
-
-export type WithdrawConsentResponse = Record<string, never>;
-
-export type ListConsentsRequest = Record<string, never>;
-
-export interface ListConsentsResponse {
-  consents?: ConsentItem[];
-}
-
-export interface ConsentItem {
-  /** A stable name, such as "contacts". Apps can use it to look up translations. */
-  purpose?: string;
-  /** English text that completes the sentence "We use your data …". */
-  about?: string;
-  /** The version of the `about` text. */
-  version?: number;
-  /** True if the user has consented to the current version and the current data recipients. */
-  given?: boolean;
-  /** When consent was last given or withdrawn, in Unix milliseconds. Zero means never. */
-  at?: number;
-  /**
-   * The purpose uses a service outside the server's region, so Give fails until the user has consented to
-   * "cross_border". Show the recipients from Processors.List when you ask for that.
-   */
-  needs_cross_border?: boolean;
-}
-
-export interface ConsentHistoryRequest {
-  /** A purpose name, or "terms" for the versions of the terms that the caller accepted. */
-  purpose?: string;
-  /** The cursor from the previous page. Empty for the first page. */
-  cursor?: string;
-  /** The page size. Defaults to the policy's maximum. */
-  limit?: number;
-}
-
-export interface ConsentHistoryResponse {
-  entries?: ConsentEntry[];
+export interface ListSanctionsResponse {
+  sanctions?: Sanction[];
   /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
-export interface ConsentEntry {
-  /** False for a withdrawal. */
-  given?: boolean;
-  version?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /** Empty if a guardian withdrew the consent. */
-  device_id?: string;
-  /** Who received the data at the time. Set for assistants, translation, transcription and cross_border. */
-  recipients?: string[];
+export interface AppealSanctionRequest {
+  sanction_id: number;
+  request_id?: string;
+  /** Why the decision is wrong, in up to 4,096 characters. */
+  text?: string;
+  /** Screenshots or documents, as in OpenCaseRequest. Only staff see them, so staff decide an appeal with attachments. */
+  attachments?: string[];
 }
 
-/** ConsentGiven is sent to a user's devices when the user consents to a purpose. */
-export interface ConsentGiven {
-  purpose?: string;
+export interface AppealSanctionResponse {
+  case_id?: number;
+  /** The deadline for the decision, in Unix milliseconds. */
+  due_at?: number;
+}
+
+export interface SanctionHistoryRequest {
+  case_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface LiftSanctionRequest {
+  case_id: number;
+  request_id?: string;
+  sanction_id?: number;
+  /** The reason, which is added to the case as a note for staff. */
+  text?: string;
+}
+
+export type LiftSanctionResponse = Record<string, never>;
+
+/** SanctionImposed is sent to a user who receives a sanction. It omits the statement. */
+export interface SanctionImposed {
+  sanction?: Sanction;
+}
+
+/** SanctionLifted is sent to a user when a sanction is undone, but not when it expires. It omits the statement. */
+export interface SanctionLifted {
+  sanction?: Sanction;
 }
 
 /**
- * ConsentWithdrawn is sent to a user's devices when a consent is withdrawn. The server stops using the
- * data for that purpose and deletes it.
+ * AccountLimitChanged is sent to a user when their first active LIMITED sanction starts, and when the last
+ * one ends.
  */
-export interface ConsentWithdrawn {
-  purpose?: string;
+export interface AccountLimitChanged {
+  limited?: boolean;
 }
+
+export interface SetDeveloperRequest {
+  request_id?: string;
+  developer?: Developer;
+}
+
+export type SetDeveloperResponse = Record<string, never>;
 
 /**
- * A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names and
- * usernames are always visible, so that users can be told apart.
+ * AppsRefreshDue makes the server fetch the subscriptions of a developer's apps, and apply their plans.
+ * Clients can ignore it.
  */
-export type PrivacyAction =
-  | 'PRIVACY_ACTION_UNSPECIFIED'
-  /** See the profile photo, and the bio unless SEE_BIO is set. */
-  | 'SEE_PROFILE'
-  /** See the user's online state, last-seen time and status. */
-  | 'SEE_PRESENCE'
-  /** Message the user without a message request. */
-  | 'SEND_MESSAGE'
-  /** Add the user to groups and channels without an invitation. */
-  | 'INVITE'
-  /** Name the user as the author when forwarding their messages. */
-  | 'CREDIT'
-  /**
-   * Find the user by phone number. For this action, anyone whose number is in the user's address book
-   * counts as a contact.
-   */
-  | 'FIND_BY_NUMBER'
-  | 'SEE_GENDER'
-  /** Follow the user's page without a follow request. */
-  | 'FOLLOW'
-  /** See the user's follower and following lists, and their counts. */
-  | 'SEE_FOLLOWS'
-  /** See the bio. Until this rule is set, SEE_PROFILE and its exceptions apply. */
-  | 'SEE_BIO'
-  /** See the phone number, if the user added it to their profile. */
-  | 'SEE_NUMBER'
-  /**
-   * See the user's area while they are visible in Nearby, and see encounters with them. Only a direct
-   * conversation counts as acquaintance. The rule is reciprocal: the user does not see anyone they
-   * exclude.
-   */
-  | 'SEE_NEARBY'
-  /**
-   * See the live location that the user shares in a conversation. All members of that conversation count
-   * as acquainted.
-   */
-  | 'SEE_LIVE'
-  /**
-   * Send the user's messages and first name to an assistant, translator or transcriber. If this is denied,
-   * assistants answer without the user's messages.
-   */
-  | 'SHOW_TO_ASSISTANT'
-  /** Ring the user with a voice or video call. */
-  | 'CALL'
-  /**
-   * Connect to the user peer-to-peer, which reveals their IP address. Unless both users allow it, a call uses
-   * the server's relay.
-   */
-  | 'CALL_DIRECTLY'
-  /** Find the user in the member directory, if the tenant has one. */
-  | 'FIND_BY_NAME';
+export type AppsRefreshDue = Record<string, never>;
 
-/**
- * An Audience is the set of users that a privacy rule allows. Each audience includes the ones listed after
- * it.
- */
-export type Audience =
-  /** Use the action's default. */
-  | 'AUDIENCE_UNSPECIFIED'
-  | 'EVERYBODY'
-  /**
-   * Contacts, friends, and members of conversations in which the user participates and members can see
-   * each other. Open tribes do not count.
-   */
-  | 'ACQUAINTED'
-  /** Saved contacts and friends. */
-  | 'CONTACTS'
-  | 'FRIENDS'
-  | 'NOBODY';
+/** AppDeletionDue makes the server delete an app's tenant. Clients never receive it. */
+export type AppDeletionDue = Record<string, never>;
 
-/** A Reason identifies the rule behind a privacy decision. */
-export type Reason =
-  | 'REASON_UNSPECIFIED'
-  /** The requester is the user. */
-  | 'SELF'
-  /** The user has blocked the requester. */
-  | 'BLOCKED'
-  /** The user has an exception for the requester. */
-  | 'EXCEPTION'
-  /** The user's chosen audience, or the default, applies. */
-  | 'RULE'
-  /** The user is a minor, and the audience is limited by age. */
-  | 'MINOR'
-  /** The two users crossed paths and waved at each other. */
-  | 'WAVED';
-
-/** A PrivacyException allows or denies an action to one user, overriding the audience. */
-export interface PrivacyException {
-  user_id?: string;
-  allowed?: boolean;
+/** Developer holds a developer's contact details. They are not verified. */
+export interface Developer {
+  name?: string;
+  email?: string;
+  /** With a plus sign and the country code. */
+  phone?: string;
+  /** Optional. */
+  company?: string;
 }
 
-/** A BlockedPerson is an entry in the user's block list. */
-export interface BlockedPerson {
-  user_id?: string;
+/** A TenantUsageDay is a tenant's usage on one UTC day. */
+export interface TenantUsageDay {
+  /** Such as "2026-12-31". */
+  date?: string;
+  messages?: number;
+  /** On all transports, excluding those rejected by a rate limit. */
+  requests?: number;
+  /** Written to the store or uploaded. */
+  bytes?: number;
+  peak_connections?: number;
+  /** The users who connected. */
+  active_users?: number;
+  /** The messages, requests and connections that a quota rejected. */
+  rejected?: number;
+}
+
+/** A TenantQuota is a tenant's current use of one quota. */
+export interface TenantQuota {
+  /**
+   * The policy key: "tenant_users", "tenant_groups", "tenant_file_bytes", "tenant_messages_per_day",
+   * "tenant_requests_per_minute" or "tenant_connections".
+   */
+  name?: string;
+  used?: number;
+  /** Zero means no limit. */
+  limit?: number;
+  /** At least 80% of the limit is used. */
+  warning?: boolean;
+}
+
+/** An AppItem describes an app to its developer. */
+export interface AppItem {
+  app?: string;
+  /** The same for all apps of a developer. The REST API is at /{org}/{app}. */
+  org?: string;
+  /** The tenant's name, for Kith's own API and SDKs. */
+  tenant?: string;
+  app_key?: string;
+  client_id?: string;
+  /** Unix milliseconds. */
+  created_at?: number;
+  /** The operator has suspended the app. */
+  suspended?: boolean;
+  /** When a suspended app will be deleted, in Unix milliseconds. */
+  delete_at?: number;
+  plan?: string;
+  billing?: PremiumBillingState;
+  /** When the subscription ends or renews, in Unix milliseconds. */
+  paid_until?: number;
+}
+
+/** An AppPlan is a plan that developers can choose. */
+export interface AppPlan {
+  name?: string;
+  title?: string;
+  /** In the currency's minor units. Zero for the default plan. */
+  price?: number;
+  /** An ISO 4217 code. */
+  currency?: string;
+  /** "month" or "year". */
+  interval?: string;
+  quotas?: TenantQuota[];
+}
+
+/** An AppSetting is a setting that developers can change. */
+export interface AppSetting {
+  /** Such as "policy.edit_window". */
+  key?: string;
+  /** Empty for the default. A secret reads as "(not shown)". */
+  value?: string;
+  /** Ignored in requests. */
+  default_value?: string;
+}
+
+/** An AppSecret describes a valid client secret. */
+export interface AppSecret {
+  /** Unix milliseconds. */
+  created_at?: number;
+  /** When it expires, in Unix milliseconds. Zero for the current secret. */
+  until?: number;
+}
+
+/** An AppCallback is a callback rule. */
+export interface AppCallback {
+  /** Ignored in requests. */
+  id?: string;
+  /** "pre" or "post". */
+  kind?: string;
+  url?: string;
+  /** For "pre". Defaults to 200. */
+  timeout_ms?: number;
+  /** For "pre": "accept" (the default) or "refuse". */
+  on_failure?: string;
+  /** For "post": also sends chat_offline events. */
+  offline?: boolean;
+}
+
+/** An AppDelivery is one attempt to deliver a callback. It has no message content. */
+export interface AppDelivery {
+  callback_id?: string;
   /** Unix milliseconds. */
   at?: number;
+  /** "pre_send", "chat", "chat_offline" or "recall". */
+  kind?: string;
+  msg_id?: string;
+  /** The HTTP status, or 0 if there was no response. */
+  status?: number;
+  duration_ms?: number;
+  /** "delivered", "accepted", "refused", "rewritten" or "failed". */
+  outcome?: string;
+  /** Why the attempt failed, in English. */
+  error?: string;
 }
 
-/** A Friend records a mutual friendship. Each of the two users stores a row. */
-export interface Friend {
+export type ListAppsRequest = Record<string, never>;
+
+export interface ListAppsResponse {
+  /** Absent until Developers.Set. */
+  developer?: Developer;
+  /** Sorted by name. */
+  apps?: AppItem[];
+  /** Sorted by price. */
+  plans?: AppPlan[];
+  max_apps?: number;
+}
+
+export interface CreateAppRequest {
+  /** 1 to 24 lowercase letters, digits and hyphens. It cannot start with a hyphen. */
+  app?: string;
+}
+
+export interface CreateAppResponse {
+  app?: AppItem;
+  /** Returned only once. */
+  client_secret?: string;
+}
+
+export interface GetAppRequest {
+  app?: string;
+}
+
+export interface GetAppResponse {
+  app?: AppItem;
+  settings?: AppSetting[];
+  /** Newest first. */
+  secrets?: AppSecret[];
+}
+
+export interface SetAppRequest {
+  app?: string;
+  /** An empty value restores the default. */
+  settings?: AppSetting[];
+}
+
+export type SetAppResponse = Record<string, never>;
+
+export interface RotateAppSecretRequest {
+  app?: string;
+  /** How long earlier secrets stay valid. */
+  seconds?: number;
+}
+
+export interface RotateAppSecretResponse {
+  client_secret?: string;
+}
+
+export interface AppUsageRequest {
+  app?: string;
+}
+
+export interface AppUsageResponse {
+  users?: number;
+  groups?: number;
+  file_bytes?: number;
+  quotas?: TenantQuota[];
+  /** The last 30 days, oldest first. */
+  days?: TenantUsageDay[];
+}
+
+export interface AppLinkRequest {
+  app?: string;
   user_id?: string;
+}
+
+export interface AppLinkResponse {
+  url?: string;
+}
+
+export interface DeleteAppRequest {
+  app?: string;
+}
+
+export type DeleteAppResponse = Record<string, never>;
+
+export interface AppCallbacksRequest {
+  app?: string;
+}
+
+export interface AppCallbacksResponse {
+  callbacks?: AppCallback[];
+  /** Newest first. */
+  deliveries?: AppDelivery[];
+  /** Post-send callbacks that await a retry. */
+  pending?: number;
+}
+
+export interface AddAppCallbackRequest {
+  app?: string;
+  callback?: AppCallback;
+}
+
+export interface AddAppCallbackResponse {
+  id?: string;
+  /** Returned only once. */
+  secret?: string;
+}
+
+export interface RemoveAppCallbackRequest {
+  app?: string;
+  id?: string;
+}
+
+export type RemoveAppCallbackResponse = Record<string, never>;
+
+export interface ReplayAppCallbacksRequest {
+  app?: string;
+}
+
+export type ReplayAppCallbacksResponse = Record<string, never>;
+
+export interface SubscribeAppRequest {
+  app?: string;
+  plan?: string;
+}
+
+export interface SubscribeAppResponse {
+  url?: string;
+}
+
+export interface SetAppRenewalRequest {
+  app?: string;
+  renews?: boolean;
+}
+
+export type SetAppRenewalResponse = Record<string, never>;
+
+export interface RefreshAppRequest {
+  app?: string;
+}
+
+export interface RefreshAppResponse {
+  app?: AppItem;
+}
+
+export interface CreateUserRequest {
+  user_id: string;
+}
+
+export interface CreateUserResponse {
+  created?: boolean;
+}
+
+export interface GetUserRequest {
+  user_id: string;
+}
+
+export interface GetUserResponse {
   /** Unix milliseconds. */
-  at?: number;
-  starred?: boolean;
-  /** Sorted. */
-  tags?: string[];
-  /** Whether the user's privacy rules accepted the friend request automatically. */
-  by_rule?: boolean;
-}
-
-/** A SavedContact is an entry in the user's contact list. The saved name is visible only to the user. */
-export interface SavedContact {
-  user_id?: string;
+  created_at?: number;
+  online?: boolean;
+  /** The reason for the suspension. Empty if the user is not suspended. */
+  suspended_for?: string;
   first_name?: string;
-  last_name?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  /** Whether the contact was matched by phone number and named from the address book. */
-  imported?: boolean;
-  /** Whether the contact is a new user who was matched after the import. Clients show "joined" for a few days. */
-  newcomer?: boolean;
+  /** Sorted by key. */
+  metadata?: UserAttribute[];
+}
+
+export interface SetUserPasswordRequest {
+  user_id?: string;
+  /** 1 to 256 characters. */
+  password?: string;
+  /** Creates the user, and fails with `user_exists` if the ID is taken. */
+  create?: boolean;
+}
+
+export type SetUserPasswordResponse = Record<string, never>;
+
+export interface SetUserMetadataRequest {
+  request_id?: string;
+  user_id: string;
+  /** An empty value deletes the attribute. */
+  attributes?: UserAttribute[];
+  /** Deletes all other attributes. */
+  replace?: boolean;
+}
+
+export type SetUserMetadataResponse = Record<string, never>;
+
+export interface UserAttribute {
+  key?: string;
+  value?: string;
+}
+
+export interface SuspendUserRequest {
+  request_id?: string;
+  user_id: string;
+  /** Shown to the suspended user. */
+  reason?: string;
+}
+
+export type SuspendUserResponse = Record<string, never>;
+
+export interface ReinstateUserRequest {
+  request_id?: string;
+  user_id: string;
+}
+
+export type ReinstateUserResponse = Record<string, never>;
+
+export interface UserTokenRequest {
+  user_id?: string;
+  device_id?: string;
+  /** The token's lifetime in seconds, up to `token_max_ttl`. Defaults to `access_token_ttl`. */
+  expires_in?: number;
+}
+
+export interface UserTokenResponse {
+  access_token?: string;
+}
+
+export interface SearchMemberDirectoryRequest {
+  /** Each word must be a prefix of a word in the name. Omit it to list all users. */
+  words?: string;
+  /** The cursor from the previous page. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface SearchMemberDirectoryResponse {
+  /** Up to 50 users. */
+  people?: PersonItem[];
+  /** Empty on the last page. Each page scans about 1,000 accounts and may have no matches. */
+  cursor?: string;
 }
 
 export interface SaveContactRequest {
@@ -7222,1898 +13280,6 @@ export interface ContactChanged {
   /** If empty, several contacts may have changed; refetch the list. */
   user_id?: string;
 }
-
-/** A Requirement is a condition that a user must meet before they can use the server. */
-export type Requirement =
-  | 'REQUIREMENT_UNSPECIFIED'
-  /** The user must enter their birth date with Ages.Declare. */
-  | 'DECLARE_AGE'
-  /** The user is too young for this server. Ages.Get returns when they can try again. */
-  | 'BE_OLDER'
-  /** The user must accept the current terms. See Terms.Get and Terms.Accept. */
-  | 'ACCEPT_TERMS'
-  /** The user needs a guardian's approval. See Guardians.Invite. */
-  | 'HAVE_GUARDIAN'
-  /** The account is scheduled for deletion. Accounts.CancelDelete restores it. */
-  | 'KEEP_ACCOUNT'
-  /** The user is suspended. Sanctions.List has the details, and Sanctions.Appeal contests it. */
-  | 'BE_REINSTATED';
-
-export type RequirementsRequest = Record<string, never>;
-
-export interface RequirementsResponse {
-  /** In the order in which an app should show them. */
-  requirements?: Requirement[];
-  /** With KEEP_ACCOUNT, when the account will be erased, in Unix milliseconds. */
-  account_ends_at?: number;
-  /** With BE_REINSTATED, the reason for the suspension. */
-  suspended_for?: string;
-  /** The operator's name and contact details, if the `run_by` setting is configured. */
-  run_by?: string;
-}
-
-export type ListDevicesRequest = Record<string, never>;
-
-export interface ListDevicesResponse {
-  devices?: DeviceItem[];
-}
-
-export interface DeviceItem {
-  device_id?: string;
-  model?: string;
-  os?: string;
-  sdk?: string;
-  app?: string;
-  /** Unix milliseconds. */
-  added_at?: number;
-  /** Unix milliseconds, rounded down to the hour. */
-  connected_at?: number;
-  /** The city in which the device signed in, if known. */
-  city?: string;
-  /** As reported by the app, such as "wifi", "cellular" or "ethernet". */
-  network_type?: string;
-  /** The mobile carrier, as reported by the app. */
-  carrier?: string;
-}
-
-export interface SignOutDeviceRequest {
-  request_id?: string;
-  // At most one of the next 2 fields is set.
-  device_id?: string;
-  /** All devices except the calling one, including devices that are no longer in the list. */
-  all_others?: boolean;
-}
-
-export interface SignOutDeviceResponse {
-  /** The devices that were removed from the list. */
-  device_ids?: string[];
-}
-
-/** UserCreated is sent once, when the server creates the user. */
-export type UserCreated = Record<string, never>;
-
-/** DeviceAdded is sent when a device is added to the user's list. */
-export interface DeviceAdded {
-  device_id?: string;
-  model?: string;
-  os?: string;
-  app?: string;
-}
-
-/** DeviceForgotten is sent to a user's devices when a device is evicted from their full device list. */
-export interface DeviceForgotten {
-  /** The evicted device, which was the least recently connected. */
-  device_id?: string;
-}
-
-/** DeviceSignedOut is sent to a user's devices when one or more of them are signed out. */
-export interface DeviceSignedOut {
-  /** If empty, all devices except `kept_device_id` were signed out. */
-  device_id?: string;
-  /** The device that is still signed in, if `device_id` is empty. */
-  kept_device_id?: string;
-  /** True if a newer device replaced this one because of the device limit. */
-  replaced?: boolean;
-  /** True if the device signed itself out. */
-  voluntary?: boolean;
-  /** True if the device's refresh token was reused, which suggests that it was stolen. */
-  token_reused?: boolean;
-}
-
-/**
- * UserRestricted is sent when a user no longer meets a requirement, such as the minimum age. The server
- * then closes all their connections. See Devices.Requirements.
- */
-export type UserRestricted = Record<string, never>;
-
-export type DiagnosticCountPlatform =
-  | 'PLATFORM_UNSPECIFIED'
-  | 'WEB'
-  | 'ANDROID'
-  | 'IOS'
-  | 'DESKTOP';
-
-export type DiagnosticCountMetric =
-  | 'METRIC_UNSPECIFIED'
-  | 'APP_START'
-  /** The first screen took more than 3 seconds to appear. Also count APP_START. */
-  | 'SLOW_START'
-  | 'SCREEN_VIEW'
-  /** An uncaught type error or null reference. */
-  | 'CRASH_TYPE'
-  /** An uncaught range error or stack overflow. */
-  | 'CRASH_RANGE'
-  /** The app ran out of memory or storage. */
-  | 'CRASH_STORAGE'
-  | 'CRASH_OTHER';
-
-export type DiagnosticCountScreen =
-  /** Any other screen. */
-  | 'SCREEN_UNSPECIFIED'
-  | 'CHAT_LIST'
-  | 'CHAT'
-  | 'TRIBES'
-  | 'PEOPLE'
-  | 'ASSISTANT'
-  | 'NEARBY'
-  | 'SETTINGS';
-
-/** A DiagnosticCount is the number of times that something happened on one screen of one app version. */
-export interface DiagnosticCount {
-  /** Required. */
-  platform?: DiagnosticCountPlatform;
-  /** Up to three numbers, such as "2.14.0". Optional. */
-  app_version?: string;
-  /** Required. */
-  metric?: DiagnosticCountMetric;
-  screen?: DiagnosticCountScreen;
-  /** In a report, from 1 to 100. */
-  count?: number;
-}
-
-export interface ReportDiagnosticsRequest {
-  /** At most 64. */
-  counts?: DiagnosticCount[];
-}
-
-export type ReportDiagnosticsResponse = Record<string, never>;
-
-export type Mark =
-  /** No mark. */
-  | 'MARK_UNSPECIFIED'
-  /** The operator has verified the user's identity. */
-  | 'VERIFIED'
-  /** The user works for the operator. */
-  | 'STAFF'
-  /** The user has tried to defraud others. */
-  | 'SCAM'
-  /** The user is impersonating someone. */
-  | 'FAKE';
-
-export interface SetMarkRequest {
-  user_id: string;
-  /** The new mark. MARK_UNSPECIFIED removes the current one. */
-  mark?: Mark;
-  /** Why the mark is being changed. It is not shown to other users. */
-  reason?: string;
-}
-
-export interface SetMarkResponse {
-  /** The previous mark. */
-  before?: Mark;
-}
-
-/** MarkChanged is sent to a user's devices when their mark changes. Call People.Get for the new value. */
-export type MarkChanged = Record<string, never>;
-
-export type Roughly =
-  | 'ROUGHLY_UNSPECIFIED'
-  /** Online now, or within the last three days. */
-  | 'RECENTLY'
-  | 'WITHIN_WEEK'
-  | 'WITHIN_MONTH'
-  /** More than a month ago, or never. */
-  | 'LONG_AGO';
-
-export interface GetPeopleRequest {
-  /** At most 100. */
-  user_ids?: string[];
-  /**
-   * A group that the caller shares with these users, which may let the caller see more of their cards. If
-   * unset, only direct conversations are considered.
-   */
-  conversation_id?: number;
-}
-
-export interface GetPeopleResponse {
-  people?: PersonItem[];
-}
-
-/**
- * PersonItem is a user's card. First and last names are visible to everyone, and the username is visible
- * to callers who may message the user. With `public_usernames`, an adult's username is visible to everyone.
- * Other fields are empty if they are unset or hidden from the caller.
- */
-export interface PersonItem {
-  user_id?: string;
-  first_name?: string;
-  last_name?: string;
-  username?: string;
-  avatar?: string;
-  bio?: string;
-  presence?: PersonPresence;
-  /** The caller's name for this contact. Absent if the user is not a contact. */
-  contact_name?: ContactName;
-  friend?: boolean;
-  /** True if the caller has blocked this user. */
-  blocked?: boolean;
-  /** If false, the caller can only send a message request. */
-  may_write?: boolean;
-  /** If false, the caller can invite the user to a group but cannot add them directly. */
-  may_invite?: boolean;
-  /** True if the user does not exist or was deleted. Only `user_id` is set. */
-  gone?: boolean;
-  /** As in ChangeProfileRequest. */
-  gender?: string;
-  /** A badge or warning assigned by the operator. Visible to everyone. */
-  mark?: Mark;
-  /** The user's follower count. It may lag by a few seconds. */
-  followers?: number;
-  /** The number of users that this user follows. */
-  followed?: number;
-  /** As in ChangeProfileRequest. */
-  phone_number?: string;
-  /** True if this user is an AI assistant. See Assistants. */
-  assistant?: boolean;
-}
-
-/**
- * PersonPresence is a user's online status. It is approximate if the user hides their presence from the
- * caller, or if the caller hides theirs from the user.
- */
-export interface PersonPresence {
-  online?: boolean;
-  /** Unix milliseconds, rounded down to the minute. Zero if never online or unknown. */
-  last_seen?: number;
-  status?: string;
-  /** The approximate last-seen time. If set, the other fields are empty. */
-  roughly?: Roughly;
-}
-
-/** ContactName is the name under which the caller saved a contact. Only the caller sees it. */
-export interface ContactName {
-  first_name?: string;
-  last_name?: string;
-}
-
-/**
- * PreviewPersonRequest selects the viewer: either a specific user, or a typical member of an audience with
- * no block or exception. For example, EVERYBODY stands for a stranger, and FRIENDS for a friend.
- */
-export interface PreviewPersonRequest {
-  user_id?: string;
-  as?: Audience;
-  /**
-   * A group that the viewer shares with the caller. If unset, only their direct conversation is
-   * considered.
-   */
-  conversation_id?: number;
-}
-
-export interface PreviewPersonResponse {
-  person?: PersonItem;
-}
-
-/**
- * MarkReadRequest marks all messages up to and including `seq` as read. If `seq` is not a message, the
- * preceding message is used.
- */
-export interface MarkReadRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-}
-
-/**
- * MarkReadResponse contains the caller's read position and the remaining numbers of unread messages and
- * mentions.
- */
-export interface MarkReadResponse {
-  seq?: number;
-  unread?: number;
-  mentions?: number;
-}
-
-/**
- * MarkDeliveredRequest marks all messages up to and including `seq` as delivered. If `seq` is not a
- * message, the preceding message is used.
- */
-export interface MarkDeliveredRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-}
-
-export interface MarkDeliveredResponse {
-  seq?: number;
-}
-
-export interface ReadersRequest {
-  conversation_id: number;
-  /** Seq of a message that the caller sent. */
-  seq?: number;
-}
-
-export interface ReadersResponse {
-  /** Users who have read the message. */
-  read?: string[];
-  /**
-   * Users who have received the message but not read it. Users with read receipts off appear in neither
-   * list.
-   */
-  delivered?: string[];
-}
-
-export interface SetSharingRequest {
-  request_id?: string;
-  on?: boolean;
-}
-
-export type SetSharingResponse = Record<string, never>;
-
-export type SharingRequest = Record<string, never>;
-
-export interface SharingResponse {
-  /** The default is true. */
-  on?: boolean;
-}
-
-/**
- * DialogInfo contains what a client needs to render a conversation's list entry, header and available
- * actions. Groups.Get returns the full details.
- */
-export interface DialogInfo {
-  type?: ConversationType;
-  /** Empty for a direct conversation. Display the peer's name instead. */
-  name?: string;
-  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
-  photo?: string;
-  /** The member count, including the owner. A page's followers see 0; use `followers` in PersonItem. */
-  members?: number;
-  /**
-   * Whether the client must subscribe to the conversation to receive its events. Small conversations
-   * deliver events without a subscription.
-   */
-  large?: boolean;
-  /** The caller's rank. */
-  role?: Role;
-  /**
-   * The minimum rank for each action. Absent for a direct conversation, where both users have all of these
-   * permissions.
-   */
-  permissions?: Permissions;
-  /** Whether a channel's posts show their authors. */
-  signatures?: boolean;
-  /** Whether content protection prevents forwarding. Clients should also disable copying. */
-  protected?: boolean;
-  /** In a direct conversation, whether the caller has turned on protection. */
-  protected_by_me?: boolean;
-  /** Whether the caller has discreet mode on. Other members cannot see this. */
-  discreet?: boolean;
-  /** The username of a public group or channel. Clients should tell members that anyone can read it. */
-  username?: string;
-  /** For a page, the owner's user ID. Display the owner's name as the title. */
-  page_of?: string;
-  /** The ID of the tribe that contains this group, or 0. */
-  parent_id?: number;
-  /**
-   * The caller's effective rights, if they differ from what `role` and the ranks in `permissions` imply.
-   * When set, it overrides both.
-   */
-  custom_rights?: MemberRights;
-  /** The minimum time between the caller's messages. Zero if slow mode is off or the caller is exempt. */
-  slow_mode_seconds?: number;
-  /** Whether messages are end-to-end encrypted. */
-  encrypted?: boolean;
-  /** The number of bots in a direct conversation or group. If there are any, call Bots.Menu. */
-  bots?: number;
-}
-
-/** DialogState is the state of a conversation for one member. */
-export interface DialogState {
-  /** The last message that the member may see. */
-  last?: Event;
-  /** Number of unread messages; 9,999 means 9,999 or more. */
-  unread?: number;
-  /** Number of unread messages that mention the member; 9,999 means 9,999 or more. */
-  mentions?: number;
-  /** Seq up to which the member has read. */
-  read?: number;
-  /** Seq up to which messages have been delivered to the member. */
-  delivered?: number;
-  /**
-   * In a direct conversation, the seq up to which the peer has read. Set only if both users have read
-   * receipts on.
-   */
-  peer_read?: number;
-  /** Like `peer_read`, but for delivery. */
-  peer_delivered?: number;
-  /** Seq of the last event of the log. */
-  head?: number;
-  /**
-   * Whether the member deleted the chat, and no message has arrived since. Hide it from the chat list until
-   * the next MessageSent.
-   */
-  deleted?: boolean;
-  /** When slow mode lets the member send again, in Unix milliseconds, or 0 if they can now. */
-  slow_mode_until?: number;
-  /**
-   * Whether the member's message request has not been accepted. A request that was declined or not delivered
-   * looks the same as one that is unanswered.
-   */
-  request_pending?: boolean;
-  /** How many more messages the member can send while `request_pending` is set. */
-  request_messages_left?: number;
-}
-
-/**
- * ReadMoved is sent to a user's devices when their read marker advances. In a direct conversation, it is
- * also sent to the peer if both users have read receipts on.
- */
-export interface ReadMoved {
-  user_id?: string;
-  seq?: number;
-}
-
-/**
- * DeliveredMoved is sent when messages up to a seq have been delivered to a user. It has the same
- * recipients as ReadMoved.
- */
-export interface DeliveredMoved {
-  user_id?: string;
-  seq?: number;
-}
-
-/** SharingChanged is sent to a user's devices when they turn read receipts on or off. */
-export interface SharingChanged {
-  on?: boolean;
-}
-
-/**
- * ListDialogsRequest selects a page of dialogs. They are sorted by the time of the last message or of
- * joining, newest first. A new message moves its dialog to the front even during pagination, so clients
- * must also apply live events. A list of more than a few thousand dialogs is split into partitions that
- * are sorted separately.
- */
-export interface ListDialogsRequest {
-  /** The cursor from the previous page. Omit it for the first page. */
-  cursor?: string;
-  /** The maximum number of dialogs. Defaults to, and is capped at, the policy's page size. */
-  limit?: number;
-  /** Return only archived dialogs. */
-  archived?: boolean;
-  /** Return pinned dialogs first, in pin order. */
-  pinned_first?: boolean;
-  /** Include unread totals for the whole list. */
-  totals?: boolean;
-  /** Include the cards of the users that the page refers to. */
-  people?: boolean;
-  /**
-   * Return only message requests: direct conversations that contain a message and that the caller has not
-   * accepted. Overrides `archived`.
-   */
-  requests?: boolean;
-  /** Return only hidden dialogs, whether or not they are archived. */
-  hidden?: boolean;
-}
-
-/**
- * ListDialogsResponse may contain fewer dialogs than the limit, or none. Only an empty cursor
- * means that there are no more.
- */
-export interface ListDialogsResponse {
-  dialogs?: DialogItem[];
-  cursor?: string;
-  /** Set if `totals` was requested. */
-  totals?: UnreadTotals;
-  /**
-   * If `people` was requested, the deduplicated cards of the caller, the peers of direct conversations and
-   * the authors of last messages. Cards that do not fit are omitted; fetch them with People.Get.
-   */
-  people?: PersonItem[];
-}
-
-export interface DialogItem {
-  conversation_id?: number;
-  /** The other user's ID in a direct conversation, or "(deleted)" if that user was erased. */
-  peer?: string;
-  /** Unix milliseconds. */
-  joined_at?: number;
-  settings?: DialogSettings;
-  /** Absent if the caller is not currently a member. */
-  state?: DialogState;
-  /** The time by which the list is ordered, in Unix milliseconds. */
-  at?: number;
-  /** Absent if `state` is absent, or if `side` is CLOSED. */
-  info?: DialogInfo;
-  /**
-   * The caller's side of a direct conversation. ASKED is a message request: list it separately, show no
-   * notifications, and load no media until it is accepted. CLOSED means that the caller blocked the peer:
-   * show the history without a message input.
-   */
-  side?: Side;
-}
-
-/**
- * UnreadTotals sums the unread counts of the selected list, up to the number of dialogs that one request
- * can read. Archived dialogs, hidden dialogs and message requests contribute unread counts only when they
- * are the selected list.
- */
-export interface UnreadTotals {
-  /** Unread messages in dialogs that are not muted. */
-  unread?: number;
-  /** Unread messages in muted dialogs. */
-  unread_muted?: number;
-  /** Dialogs that are not muted and have unread messages or an unread mark. */
-  dialogs?: number;
-  /** Muted dialogs that have unread messages or an unread mark. */
-  dialogs_muted?: number;
-  /** Unread mentions in all dialogs. */
-  mentions?: number;
-  /** The number of pending message requests, read or unread. */
-  requests?: number;
-}
-
-/** DialogSettings contains the user's settings for a dialog. */
-export interface DialogSettings {
-  /** The 1-based position among pinned dialogs, or 0 if not pinned. */
-  pinned?: number;
-  /** When the mute ends, in Unix milliseconds, or 0 if not muted. */
-  muted_until?: number;
-  archived?: boolean;
-  draft?: Draft;
-  /** The user has marked the dialog as unread. */
-  unread_mark?: boolean;
-  /** Clients should list the dialog only among hidden dialogs, and suppress its notifications. */
-  hidden?: boolean;
-}
-
-/** A Draft is an unsent message. Each dialog stores only the most recently saved draft. */
-export interface Draft {
-  text?: string;
-  /** The seq of the message being replied to, or 0. */
-  reply_seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  entities?: TextEntity[];
-}
-
-/**
- * SyncRequest asks for all changes since a token was issued. Without a token, it asks for the
- * state of every dialog. A page may be empty: continue with its token as long as `more` is
- * true. Each change is returned once.
- */
-export interface SyncRequest {
-  /** The token from the previous response. Omit it for a full sync. */
-  token?: string;
-  /** The maximum number of dialogs. Defaults to, and is capped at, the policy's page size. */
-  limit?: number;
-  /**
-   * How many of the most recent missed events to return per dialog. Defaults to 20, and is capped at
-   * `history_page`.
-   */
-  events?: number;
-  /** Include the cards of the users that the page refers to. */
-  people?: boolean;
-}
-
-export interface SyncResponse {
-  /** The token for the next page or, if `more` is false, for the next sync. */
-  token?: string;
-  more?: boolean;
-  /** Whether the token was not recognized. If so, discard all local data; this response starts a full sync. */
-  reset?: boolean;
-  dialogs?: SyncedDialog[];
-  /** As in ListDialogsResponse. */
-  people?: PersonItem[];
-}
-
-/**
- * A SyncedDialog is a changed dialog. It contains the current state, and the events up to the moment when
- * the sync's first page was requested.
- */
-export interface SyncedDialog {
-  dialog?: DialogItem;
-  /** The caller is no longer a member, so delete the dialog. No state or events are included. */
-  left?: boolean;
-  /**
-   * Some missed changes are unavailable. Discard the dialog's local messages and reload them with
-   * Messages.History.
-   */
-  reset?: boolean;
-  /** The missed events in ascending order, with a Hole for each range that the caller cannot see. */
-  events?: Event[];
-  /**
-   * Older missed events were omitted. Discard the local messages that precede `events`, and reload them
-   * with Messages.History.
-   */
-  more?: boolean;
-  /** The seq up to which the device is now in sync. */
-  through?: number;
-  /** Seqs of messages that the user deleted for themselves on other devices. */
-  hidden?: number[];
-}
-
-/**
- * SetPinnedRequest moves a dialog to the 1-based position `place` among the pinned dialogs, shifting later
- * ones down. A `place` of 0 unpins it.
- */
-export interface SetPinnedRequest {
-  request_id?: string;
-  conversation_id?: number;
-  place?: number;
-}
-
-export type SetPinnedResponse = Record<string, never>;
-
-export interface SetMutedRequest {
-  request_id?: string;
-  conversation_id?: number;
-  /** When the mute ends, in Unix milliseconds. Zero unmutes the dialog. */
-  until?: number;
-}
-
-export type SetMutedResponse = Record<string, never>;
-
-export interface SetArchivedRequest {
-  request_id?: string;
-  conversation_id?: number;
-  archived?: boolean;
-}
-
-export type SetArchivedResponse = Record<string, never>;
-
-export interface SetHiddenRequest {
-  request_id?: string;
-  conversation_id?: number;
-  hidden?: boolean;
-}
-
-export type SetHiddenResponse = Record<string, never>;
-
-export interface SetDraftRequest {
-  request_id?: string;
-  conversation_id?: number;
-  /** If the text is empty and there is no reply, the draft is deleted. */
-  text?: string;
-  /** The seq of the message being replied to, or 0. */
-  reply_seq?: number;
-  entities?: TextEntity[];
-}
-
-export type SetDraftResponse = Record<string, never>;
-
-export interface MarkUnreadRequest {
-  request_id?: string;
-  conversation_id?: number;
-  unread?: boolean;
-}
-
-export type MarkUnreadResponse = Record<string, never>;
-
-/**
- * DialogJoined is sent to a user's devices when a conversation is added to their chat list or message
- * requests.
- */
-export interface DialogJoined {
-  conversation_id?: number;
-  peer?: string;
-  /** ASKED indicates a message request, which should not trigger a notification. */
-  side?: Side;
-  /** For a page, the owner's user ID. */
-  page_of?: string;
-}
-
-/** DialogLeft is sent to a user's devices when a conversation is removed from their chat list. */
-export interface DialogLeft {
-  conversation_id?: number;
-}
-
-/** MessagesHidden is sent to a user's devices when the user deletes messages for themselves. */
-export interface MessagesHidden {
-  conversation_id?: number;
-  seqs?: number[];
-  /** If set, the user cleared the history: delete all messages up to and including this seq. */
-  through?: number;
-}
-
-/**
- * DialogChanged is sent to a user's devices when a dialog's settings or side change, for example after
- * accepting a message request or blocking the peer. Call List or Sync to get the new state.
- */
-export interface DialogChanged {
-  conversation_id?: number;
-}
-
-/**
- * Mentioned is sent to a user's devices when the user is mentioned in a conversation that they may not be
- * subscribed to.
- */
-export interface Mentioned {
-  conversation_id?: number;
-  seq?: number;
-}
-
-export interface SearchMemberDirectoryRequest {
-  /** Each word must be a prefix of a word in the name. Omit it to list all users. */
-  words?: string;
-  /** The cursor from the previous page. Omit it for the first page. */
-  cursor?: string;
-}
-
-export interface SearchMemberDirectoryResponse {
-  /** Up to 50 users. */
-  people?: PersonItem[];
-  /** Empty on the last page. Each page scans about 1,000 accounts and may have no matches. */
-  cursor?: string;
-}
-
-export interface OpenDirectRequest {
-  /** The user to chat with. */
-  user_id: string;
-  request_id?: string;
-  /**
-   * Optional. A conversation that both users belong to. The recipient's privacy rules may allow more for
-   * users who share one.
-   */
-  conversation_id?: number;
-  /**
-   * Optional. The token of the user's invite link, which opens the conversation as if they had accepted it. See
-   * PersonalLinks. If the link does not work, the call fails with `personal_link_invalid`.
-   */
-  link?: string;
-}
-
-export interface OpenDirectResponse {
-  conversation_id?: number;
-  /** Whether this call created the conversation. */
-  opened?: boolean;
-}
-
-export interface AcceptDirectRequest {
-  request_id?: string;
-  conversation_id: number;
-}
-
-export type AcceptDirectResponse = Record<string, never>;
-
-export interface DeclineDirectRequest {
-  request_id?: string;
-  conversation_id: number;
-}
-
-export type DeclineDirectResponse = Record<string, never>;
-
-export interface ClearDirectRequest {
-  request_id?: string;
-  conversation_id: number;
-}
-
-export interface ClearDirectResponse {
-  /** The seq of the MessagesExpired event, or 0 if there were no messages. */
-  seq?: number;
-}
-
-/** DirectOpened is sent to the members of a direct conversation when it is created, as its first event. */
-export interface DirectOpened {
-  user_ids?: string[];
-}
-
-export type GetPersonalLinkRequest = Record<string, never>;
-
-export interface GetPersonalLinkResponse {
-  /** Empty if the caller has no link. */
-  token?: string;
-  /** As in ResolvePersonalLinkResponse. */
-  opens_chat?: boolean;
-}
-
-export interface CreatePersonalLinkRequest {
-  request_id?: string;
-}
-
-export interface CreatePersonalLinkResponse {
-  token?: string;
-}
-
-export interface RevokePersonalLinkRequest {
-  request_id?: string;
-}
-
-export type RevokePersonalLinkResponse = Record<string, never>;
-
-export interface ResolvePersonalLinkRequest {
-  /** The link's token. */
-  link?: string;
-}
-
-export interface ResolvePersonalLinkResponse {
-  user_id?: string;
-  /**
-   * False if the owner accepts no messages through the link. Show their profile instead of a chat. Blocks do not
-   * affect this field.
-   */
-  opens_chat?: boolean;
-}
-
-export interface GetInvitePreviewRequest {
-  /** The link's token. */
-  link?: string;
-  /** The conversation of a link from Groups.CreateLink. Omit it for a personal link. */
-  conversation_id?: number;
-  /** Optional if the host name identifies the tenant. */
-  tenant?: string;
-}
-
-export interface GetInvitePreviewResponse {
-  /** DIRECT for a personal link. */
-  type?: ConversationType;
-  /** Empty if it is hidden from signed-out visitors, as a minor's name is. */
-  name?: string;
-  /** A thumbnail of at most 320 pixels per side. Empty if there is none, or it is hidden. */
-  photo?: string;
-  photo_mime?: string;
-}
-
-export type ActivityRequest = Record<string, never>;
-
-export interface ActivityResponse {
-  notices?: PostNotice[];
-}
-
-/**
- * MarkActivitySeenRequest selects the notices to mark as read. Set `conversation_id` and `seq` for one
- * post, only `conversation_id` for notices about the tribe itself, or neither for all notices.
- */
-export interface MarkActivitySeenRequest {
-  request_id?: string;
-  conversation_id?: number;
-  seq?: number;
-}
-
-export type MarkActivitySeenResponse = Record<string, never>;
-
-export type ListPersonNoticesRequest = Record<string, never>;
-
-export interface ListPersonNoticesResponse {
-  /** Newest first. */
-  notices?: PersonNotice[];
-}
-
-export interface MarkPersonNoticesSeenRequest {
-  request_id?: string;
-  /** The highest `seq` that the user has seen. Zero marks all notices. */
-  through?: number;
-}
-
-export type MarkPersonNoticesSeenResponse = Record<string, never>;
-
-/**
- * PersonNoticesChanged is sent to a user's devices when a notice about a person is added, read or deleted.
- * Refetch the list with Notices.ListPeople.
- */
-export interface PersonNoticesChanged {
-  /** The kind of the new notice, if one was added. */
-  added?: PersonNoticeKind;
-}
-
-export type PersonNoticeKind =
-  | 'KIND_UNSPECIFIED'
-  /** The person sent the user a friend request. */
-  | 'FRIEND_REQUEST'
-  /** The person accepted the user's friend request. */
-  | 'FRIEND_ACCEPTED'
-  /** The user's rules accepted the person's request automatically. */
-  | 'NEW_FRIEND'
-  /** The person asked to follow the user. */
-  | 'FOLLOW_REQUEST'
-  /** The person followed the user without needing approval. */
-  | 'NEW_FOLLOWER'
-  /** The person is in the user's address book, and has signed up. */
-  | 'CONTACT_JOINED';
-
-/**
- * A PersonNotice reports an action by a friend, follower or contact. It is deleted when the request or
- * relationship ends, or when the user blocks that person.
- */
-export interface PersonNotice {
-  /** What happened. */
-  kind?: PersonNoticeKind;
-  /** The person. */
-  user_id?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  /** True until Notices.MarkPeopleSeen. */
-  unread?: boolean;
-  /** The seq of the PersonNoticesChanged event that announced the notice. */
-  seq?: number;
-}
-
-/**
- * ActivityChanged is sent to a user's devices when a notice is created, updated or withdrawn, or when
- * notices are marked as read.
- */
-export interface ActivityChanged {
-  /** Number of unread notices. */
-  unread?: number;
-  /** The changed notice. Unset if notices were marked as read. */
-  notice?: PostNotice;
-}
-
-export type PostNoticeWhy =
-  | 'WHY_UNSPECIFIED'
-  /** The user's post received a comment. */
-  | 'COMMENTED'
-  /** The user's comment received a reply. */
-  | 'REPLIED'
-  /** The user was mentioned in the post or a comment. */
-  | 'MENTIONED'
-  /** The user moved from a meetup's waitlist to a seat. */
-  | 'SEATED'
-  /** The organizer removed the user from a meetup. */
-  | 'REMOVED_BY_ORGANISER'
-  /** A meetup's time or location changed. */
-  | 'RESCHEDULED'
-  /** A meetup was canceled. Its post may have been deleted. */
-  | 'CANCELLED'
-  /** A meetup starts in one day. */
-  | 'TOMORROW'
-  /** A meetup starts in one hour. */
-  | 'IN_AN_HOUR'
-  /** A removal request has hidden one of the user's album items. */
-  | 'REMOVAL_REQUESTED'
-  /** The tribe has a join request for the user to review. */
-  | 'ASKED_TO_JOIN'
-  /** The tribe has a report for the user to review. */
-  | 'REPORTED'
-  /** The tribe was dissolved, and may still be in its grace period. */
-  | 'DISSOLVED';
-
-/** A Cause is one of the actions that a notice aggregates. */
-export interface PostNoticeCause {
-  why?: PostNoticeWhy;
-  comment?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /** A short hash of the acting user, set if blocking them should withdraw the cause. */
-  mark?: number;
-}
-
-/**
- * A PostNotice is an entry in a user's activity list. There is one notice per post, per meetup date and
- * per kind of tribe activity. It does not identify who caused it; fetch the post and its comments for
- * details.
- */
-export interface PostNotice {
-  /** The ID of the tribe or page. */
-  conversation_id?: number;
-  /** The post's seq. Zero if the notice is about the tribe itself. */
-  seq?: number;
-  why?: PostNoticeWhy;
-  /** Unix milliseconds. */
-  at?: number;
-  unread?: boolean;
-  /** The number of the meetup date, or zero. */
-  date?: number;
-  /** The comment's seq in its thread, or zero. */
-  comment?: number;
-  /** Whether the notice no longer applies. List omits withdrawn notices. */
-  withdrawn?: boolean;
-  /** `causes` and `alert_at` are internal, and are never sent to clients. */
-  causes?: PostNoticeCause[];
-  /** The time of the latest or next scheduled alert, in Unix milliseconds. */
-  alert_at?: number;
-}
-
-export type AttendanceState =
-  /** The user has not responded. */
-  | 'STATE_UNSPECIFIED'
-  /** The user has a seat. */
-  | 'GOING'
-  | 'WAITING'
-  | 'MAYBE'
-  | 'NOT_GOING'
-  | 'REMOVED_BY_ORGANISER';
-
-/** Attendance is a user's RSVP for one date of a meetup. */
-export interface Attendance {
-  state?: AttendanceState;
-  guests?: number;
-  /** Whether the RSVP is visible only to the organizer. */
-  unlisted?: boolean;
-  /**
-   * The user's position on the waitlist, starting at 1. In lists of dates, positions greater than 30 are
-   * returned as 0.
-   */
-  place?: number;
-  /** The check-in code, such as "17-K7QM". Set only if the user has a seat. */
-  code?: string;
-  arrived?: boolean;
-}
-
-/** A MeetupItem is one date of a meetup as the caller sees it. */
-export interface MeetupItem {
-  conversation_id?: number;
-  /** The post's seq. */
-  seq?: number;
-  /** The number of this date, starting at 1. */
-  date?: number;
-  /** The meetup's total number of dates. */
-  dates?: number;
-  /** The tribe's name. */
-  tribe?: string;
-  /** The organizer's user ID. Empty if their account was erased. */
-  by?: string;
-  title?: string;
-  description?: string;
-  /** Unix milliseconds. */
-  starts_at?: number;
-  /** Unix milliseconds. */
-  ends_at?: number;
-  /** An IANA time zone, such as "Europe/Berlin". */
-  zone?: string;
-  /** The canonical RRULE, such as "FREQ=MONTHLY;COUNT=6;BYDAY=+2TU". Empty for a single date. */
-  recurrence?: string;
-  cancelled?: boolean;
-  /**
-   * The approximate location, as a hexadecimal H3 cell of resolution 8. Empty if it is not set, or if the
-   * organizer is a minor who does not know the caller.
-   */
-  area?: string;
-  /** Visible only to the organizer and to users with a seat for an upcoming date. */
-  address?: string;
-  has_address?: boolean;
-  /** The capacity. Zero means unlimited. */
-  seats?: number;
-  /** The maximum number of guests per attendee. */
-  guests?: number;
-  /** The number of seats taken, including guests. */
-  going?: number;
-  /** The number of users on the waitlist, excluding guests. */
-  waiting?: number;
-  maybe?: number;
-  /** The number checked in, including guests. Visible only to the organizer. */
-  arrived?: number;
-  /** The caller's RSVP. */
-  mine?: Attendance;
-  /** Whether the caller is a member of the tribe. Only members can RSVP. */
-  member?: boolean;
-  /** Whether the caller is the organizer. */
-  organises?: boolean;
-  may_cancel?: boolean;
-  /** Increases each time the meetup changes. */
-  revision?: number;
-  /** Unix milliseconds. */
-  changed_at?: number;
-}
-
-export interface CreateMeetupRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** One line of up to 100 characters. */
-  title?: string;
-  /** Up to 1,000 characters. */
-  description?: string;
-  /**
-   * The local start time in `zone`, such as "2027-03-14T19:30", at most two years ahead. A time skipped by
-   * a daylight saving change is rejected, and a repeated time means its first occurrence.
-   */
-  starts?: string;
-  /** The local end time, in the same format as `starts` and at most 14 days later. */
-  ends?: string;
-  /** An IANA time zone, such as "Europe/Berlin" or "UTC". */
-  zone?: string;
-  /**
-   * An RRULE value (RFC 5545, section 3.3.10) of up to 128 bytes, such as "FREQ=WEEKLY;INTERVAL=2;COUNT=6"
-   * or "FREQ=MONTHLY;BYDAY=2TU;COUNT=6". Leave it empty for a single date. FREQ must be DAILY, WEEKLY or
-   * MONTHLY. The other supported parts are INTERVAL, COUNT, UNTIL, BYDAY, BYMONTHDAY and WKST. The rule
-   * must produce 2 to 53 dates within 366 days, the first of which is `starts`. All dates have the same
-   * local start time and duration.
-   */
-  recurrence?: string;
-  /** The approximate location, as a hexadecimal H3 cell of resolution 8. Shown to the post's readers. */
-  area?: string;
-  /** A street address or URL of up to 300 characters. Shown only to users with a seat. */
-  address?: string;
-  /** The capacity, up to 100,000, not counting the organizer. Zero means unlimited. */
-  seats?: number;
-  /** The maximum number of guests per attendee: up to 10, and less than `seats`. */
-  guests?: number;
-  readers?: Readers;
-}
-
-export interface CreateMeetupResponse {
-  seq?: number;
-}
-
-export interface GetMeetupRequest {
-  conversation_id: number;
-  seq?: number;
-  /** The date's number. Zero selects the next date that is not over or canceled, or else the last date. */
-  date?: number;
-}
-
-export interface GetMeetupResponse {
-  meetup?: MeetupItem;
-}
-
-export interface ListMeetupsRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size, up to 50. Defaults to 20. */
-  limit?: number;
-  /** If set, returns only this meetup's dates, including past dates. */
-  seq?: number;
-  /** Returns only dates that the caller organizes or has a GOING, MAYBE or WAITING RSVP for. */
-  mine?: boolean;
-  /** Also returns dates that ended within `attendance_ttl`. */
-  recent?: boolean;
-  /** Returns only each meetup's first date that is not over or canceled. */
-  once?: boolean;
-}
-
-/** ListMeetupsResponse is empty if the tribe does not exist or the caller cannot read it. */
-export interface ListMeetupsResponse {
-  meetups?: MeetupItem[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export type MyMeetupsRequest = Record<string, never>;
-
-export interface MyMeetupsResponse {
-  meetups?: MeetupItem[];
-}
-
-/**
- * ChangeMeetupRequest changes only the fields that are set; an empty string clears a field. See
- * CreateMeetupRequest for the formats and limits.
- */
-export interface ChangeMeetupRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  title?: string;
-  description?: string;
-  area?: string;
-  address?: string;
-  seats?: number;
-  /** A lower limit applies to waitlisted users, but not to seats already reserved. */
-  guests?: number;
-}
-
-export type ChangeMeetupResponse = Record<string, never>;
-
-export interface MoveMeetupRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  /** The date's number. Defaults to 1. */
-  date?: number;
-  /** A local time in the meetup's time zone. See CreateMeetupRequest.starts. */
-  starts?: string;
-  ends?: string;
-}
-
-export type MoveMeetupResponse = Record<string, never>;
-
-export interface CancelMeetupRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  /** The date's number. Zero means all dates that have not ended. */
-  date?: number;
-}
-
-export type CancelMeetupResponse = Record<string, never>;
-
-export interface AnswerMeetupRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  /** The date's number. Defaults to 1. */
-  date?: number;
-  /** GOING, MAYBE or NOT_GOING. Leave unset to withdraw the RSVP. */
-  state?: AttendanceState;
-  /** The number of guests. Allowed only with GOING. */
-  guests?: number;
-  /** Hides the RSVP from everyone except the organizer. */
-  unlisted?: boolean;
-}
-
-/** AnswerMeetupResponse contains the resulting RSVP. Call Get for the check-in code and the address. */
-export interface AnswerMeetupResponse {
-  mine?: Attendance;
-}
-
-export interface MeetupAttendeesRequest {
-  conversation_id: number;
-  seq?: number;
-  /** The date's number. Defaults to 1. */
-  date?: number;
-  /** The default is GOING. */
-  state?: AttendanceState;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size, up to 100. */
-  limit?: number;
-}
-
-/**
- * MeetupAttendeesResponse is a page of attendees. A page can be short or empty; keep paging until `cursor`
- * is empty.
- */
-export interface MeetupAttendeesResponse {
-  people?: Attendee[];
-  cursor?: string;
-}
-
-export interface Attendee {
-  user_id?: string;
-  guests?: number;
-  /** Whether the user has checked in. Visible only to the organizer. */
-  arrived?: boolean;
-}
-
-export interface RemoveAttendeeRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  /** The date's number. Defaults to 1. */
-  date?: number;
-  user_id?: string;
-  /** Lets a removed user RSVP again. To list removed users, call Attendees with REMOVED_BY_ORGANISER. */
-  undo?: boolean;
-}
-
-export type RemoveAttendeeResponse = Record<string, never>;
-
-/** CheckInRequest identifies the attendee by either `code` or `user_id`. */
-export interface CheckInRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  /** The date's number. Defaults to 1. */
-  date?: number;
-  /** The check-in code. Case, spaces and hyphens are ignored. */
-  code?: string;
-  user_id?: string;
-}
-
-export interface CheckInResponse {
-  guests?: number;
-  /** True if the attendee was already checked in, which may mean that their code was copied. */
-  again?: boolean;
-  user_id?: string;
-}
-
-export interface DownloadMeetupRequest {
-  conversation_id: number;
-  seq?: number;
-  /** The date's number. Zero means all dates that have not ended. */
-  date?: number;
-}
-
-export interface DownloadMeetupResponse {
-  calendar?: string;
-}
-
-export interface OpenCalendarRequest {
-  request_id?: string;
-  /** One of the caller's tribes, for a feed of all its meetups. Zero creates a feed of Meetups.Mine. */
-  tribe_id?: number;
-}
-
-export type OpenCalendarResponse = Record<string, never>;
-
-export type ListCalendarsRequest = Record<string, never>;
-
-export interface ListCalendarsResponse {
-  calendars?: CalendarItem[];
-}
-
-export interface CalendarItem {
-  tribe_id?: number;
-  /** The feed's URL path on this server, such as "/calendar/….ics". */
-  path?: string;
-  /** When the feed was created, in Unix milliseconds. */
-  at?: number;
-}
-
-export interface CloseCalendarRequest {
-  request_id?: string;
-  tribe_id?: number;
-}
-
-export type CloseCalendarResponse = Record<string, never>;
-
-/**
- * MeetupChanged is sent when a meetup is created, changed or canceled, and when one of its dates ends.
- * Clients should refetch the meetup.
- */
-export interface MeetupChanged {
-  /** The post's seq. */
-  seq?: number;
-}
-
-/**
- * AttendanceChanged is sent to a user and to the organizer when that user's RSVP changes. Other members
- * see the new counts the next time they fetch the meetup.
- */
-export interface AttendanceChanged {
-  /** The post's seq. */
-  seq?: number;
-}
-
-/**
- * CalendarsChanged is sent to a user's devices when a calendar feed is created or deleted. Call
- * Calendars.List to refresh.
- */
-export type CalendarsChanged = Record<string, never>;
-
-export type DiscoveryItemKind =
-  | 'KIND_UNSPECIFIED'
-  | 'TRIBE'
-  | 'CHANNEL'
-  | 'MEETUP'
-  | 'PAGE'
-  /** Posts appear only in recommendations. */
-  | 'POST'
-  | 'GROUP';
-
-/** A DiscoveryItem is a search result or a recommended item. */
-export interface DiscoveryItem {
-  kind?: DiscoveryItemKind;
-  /** For a meetup or post, the ID of its tribe. Zero for a page. */
-  conversation_id?: number;
-  /** For a meetup, its title. */
-  name?: string;
-  /** The ref of a group's or channel's photo, if any. To download it, pass `conversation_id` and no `seq`. */
-  photo?: string;
-  /** The first 200 characters of a tribe's or channel's description. */
-  description?: string;
-  /** Set for tribes and pages. */
-  tags?: string[];
-  /** A tribe's cover image, as in Tribes.Get. */
-  cover?: Image;
-  /** The H3 cell of a tribe's home, a page's district, or a meetup's area (by default, its tribe's home). */
-  area?: string;
-  /** The member count of a tribe, group or channel. */
-  members?: number;
-  join_rule?: JoinRule;
-  /** Set for a public group or channel, which the caller can read without joining. */
-  username?: string;
-  /** Whether the caller is a member. */
-  joined?: boolean;
-  /** The seq of the post. For a meetup, the post that announces it. */
-  seq?: number;
-  post?: PostItem;
-  /** The meetup's next date. */
-  meetup?: MeetupItem;
-  /** The page's owner. */
-  person?: PersonItem;
-}
-
-export interface DiscoverRequest {
-  /**
-   * The search terms. Each term must be a prefix of a word in the name, username, tags or description.
-   * A single letter matches only a one-letter word. Only about the first 100 words of a description are indexed.
-   */
-  words?: string;
-  /** An exact tag of a page or tribe. Meetups inherit their tribe's tags. */
-  tag?: string;
-  /**
-   * A resolution 5 H3 cell (about 17 km across), in hexadecimal. Matches items in that cell and the
-   * adjacent cells.
-   */
-  district?: string;
-  /** Omit it to search all kinds. */
-  kind?: DiscoveryItemKind;
-  /** Limits the search to groups and channels. */
-  chats_only?: boolean;
-  /** The cursor from the previous page. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum are 20. */
-  limit?: number;
-}
-
-/**
- * DiscoverResponse is a page of results. A page can be short or empty, so keep paging until the cursor is
- * empty. An item whose member count changes between requests may be repeated or skipped.
- */
-export interface DiscoverResponse {
-  found?: DiscoveryItem[];
-  cursor?: string;
-}
-
-export interface RecommendRequest {
-  /** Optional. The caller's location, as a resolution 5 H3 cell in hexadecimal. */
-  district?: string;
-}
-
-export interface RecommendResponse {
-  /** Up to 20 items, interleaved by reason. */
-  recommended?: Recommendation[];
-}
-
-export type RecommendationReason =
-  | 'REASON_UNSPECIFIED'
-  /** The item shares `tag` with the caller's tribe named in `like`. */
-  | 'SHARED_TAG'
-  /** `tag` is among the caller's interests. */
-  | 'INTEREST'
-  /** The item is near the district in the request. */
-  | 'NEAR_YOU'
-  /** The item is near the home of the caller's tribe named in `like`. */
-  | 'NEAR_TRIBE'
-  /** The item has `tag`, as does the tribe named in `like`, which is in the caller's browsing history. */
-  | 'VIEWED';
-
-export interface Recommendation {
-  what?: DiscoveryItem;
-  reason?: RecommendationReason;
-  tag?: string;
-  /** The name of the tribe that led to this recommendation. */
-  like?: string;
-}
-
-export interface DismissRecommendedRequest {
-  conversation_id?: number;
-  /** The seq of a post or meetup, or zero for the whole tribe. */
-  seq?: number;
-}
-
-export type DismissRecommendedResponse = Record<string, never>;
-
-export interface SetListedPageRequest {
-  /** Up to 10 tags, each with up to 30 letters, digits, hyphens or spaces. */
-  tags?: string[];
-  /** Optional. A resolution 5 H3 cell, visible to every adult who finds the page. */
-  district?: string;
-}
-
-export type SetListedPageResponse = Record<string, never>;
-
-export type GetListedPageRequest = Record<string, never>;
-
-export interface GetListedPageResponse {
-  tags?: string[];
-  district?: string;
-}
-
-export interface ReportMeetingsRequest {
-  /** The six-hour period, computed as Unix seconds / 21,600. */
-  part?: number;
-  /** The tokens, 16 bytes each. */
-  words?: string[];
-}
-
-export type ReportMeetingsResponse = Record<string, never>;
-
-export interface ListEncountersRequest {
-  cursor?: string;
-}
-
-export interface ListEncountersResponse {
-  /** Whether the caller can opt in: the feature is enabled and the caller is an adult. */
-  offered?: boolean;
-  /** Whether encounters are currently active for the caller. */
-  on?: boolean;
-  /** In no particular order. */
-  people?: MetPerson[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface MetPerson {
-  user_id?: string;
-  /** The six-hour period of the encounter, as Unix seconds / 21,600. */
-  part?: number;
-  /** Whether the caller has waved. */
-  waved?: boolean;
-  /** Whether both users have waved. */
-  both?: boolean;
-}
-
-export interface WaveRequest {
-  user_id?: string;
-}
-
-export interface WaveResponse {
-  both?: boolean;
-}
-
-export interface ForgetEncounterRequest {
-  user_id?: string;
-}
-
-export type ForgetEncounterResponse = Record<string, never>;
-
-/**
- * EncountersChanged is sent to the user's devices when the result of Encounters.List changes. It is not
- * stored, because matching timestamps in two logs would reveal who met. Call List again after every
- * reconnect.
- */
-export type EncountersChanged = Record<string, never>;
-
-export interface RosterRequest {
-  conversation_id: number;
-  /** The calling device's address. */
-  address?: string;
-}
-
-export interface RosterResponse {
-  /** Increases when a member joins or leaves, or a member's addresses change. */
-  version?: number;
-  /** The members, including the caller. */
-  user_ids?: string[];
-  /**
-   * Whether the conversation has learned of `address`, which takes a moment after Keys.Publish or joining.
-   * RosterChanged follows.
-   */
-  registered?: boolean;
-  /**
-   * The address is entitled to the messages after this seq. Earlier ones were sent before the user joined, or
-   * were delivered to another of their devices before this one was registered.
-   */
-  since?: number;
-  /**
-   * The server has deleted its record of the messages up to this seq because of their age. Devices keep their
-   * own copies.
-   */
-  expired_through?: number;
-}
-
-export interface AckEncryptedRequest {
-  conversation_id: number;
-  /** The calling device's address. */
-  address?: string;
-  seq?: number;
-}
-
-export type AckEncryptedResponse = Record<string, never>;
-
-export interface VerifyCommitmentRequest {
-  conversation_id: number;
-  seq?: number;
-  /** The 32-byte commitment key from the decrypted message. */
-  key?: string;
-  /** The payload from the decrypted message, unchanged. */
-  payload?: string;
-}
-
-export interface VerifyCommitmentResponse {
-  /** The author. Empty if their account has been erased. */
-  user_id?: string;
-  /** When the message was sent, in Unix milliseconds. */
-  at?: number;
-}
-
-/**
- * RosterChanged is sent to the members of an encrypted conversation when a member's addresses change.
- * Joins and leaves change the roster too, but have their own events.
- */
-export type RosterChanged = Record<string, never>;
-
-export interface ListFeedRequest {
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is 20. */
-  limit?: number;
-}
-
-/**
- * ListFeedResponse is a page of the feed. A page can be short or empty; keep paging until `cursor` is
- * empty.
- */
-export interface ListFeedResponse {
-  posts?: PostItem[];
-  cursor?: string;
-  /** The tribes and pages that these posts belong to. */
-  places?: FeedPlace[];
-  /** True if some followed pages were skipped because the feed has too many sources (usually over 1,000). */
-  partial?: boolean;
-}
-
-export interface FeedPlace {
-  conversation_id?: number;
-  /** The caller's current rights in this tribe or page. */
-  rights?: RightKind[];
-}
-
-export interface BeginFileRequest {
-  request_id?: string;
-  /** The total size of the file. Must be greater than zero. */
-  bytes?: number;
-  /** The file name; any directory is removed. Recipients see it only if the file is sent as a document. */
-  name?: string;
-  /**
-   * The expected media type. If it is an image, audio or video type and the content is not, the upload is
-   * rejected on completion.
-   */
-  mime?: string;
-  /**
-   * If true, stores the file unchanged, including metadata such as a photo's location. Such a file can be
-   * sent only as a document.
-   */
-  original?: boolean;
-}
-
-/** BeginAttachmentRequest has the fields of BeginFileRequest. */
-export interface BeginAttachmentRequest {
-  request_id?: string;
-  bytes?: number;
-  name?: string;
-  mime?: string;
-}
-
-export interface BeginFileResponse {
-  ref?: string;
-  /** The deadline for completing the upload and using the file, in Unix milliseconds. */
-  until?: number;
-}
-
-export interface BeginAttachmentResponse {
-  ref?: string;
-  /** The deadline for completing the upload and using the file, in Unix milliseconds. */
-  until?: number;
-}
-
-export interface ListFilesRequest {
-  cursor?: string;
-  limit?: number;
-}
-
-export interface ListFilesResponse {
-  files?: FileItem[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-  /**
-   * The storage in use, including thumbnails, unfinished uploads, the attachments of encrypted chats and the files
-   * of the caller's bots. Each file counts as at least 16 KiB.
-   */
-  used_bytes?: number;
-  quota_bytes?: number;
-  max_file_bytes?: number;
-}
-
-export interface FileItem {
-  ref?: string;
-  name?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  state?: OwnFileState;
-  bytes?: number;
-  kind?: FileMetadataKind;
-  mime?: string;
-}
-
-export interface DeleteFileRequest {
-  request_id?: string;
-  ref?: string;
-}
-
-export type DeleteFileResponse = Record<string, never>;
-
-/**
- * A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
- * - `conversation_id` and `seq` for a message attachment
- * - `user_id` for a user's avatar, or an image in their friend verification questions
- * - only `conversation_id` for a group's or channel's photo, or a tribe's cover
- * - `case_id` for a file in a case's evidence or attachments
- * - `link`, and for a conversation also `conversation_id`, for the photo in an invite link's preview
- * - nothing else for the caller's own file or a sticker in a pack
- */
-export interface FilePlace {
-  ref?: string;
-  /** When `user_id` is set, a group that both users belong to, as in People.Get. */
-  conversation_id?: number;
-  seq?: number;
-  user_id?: string;
-  case_id?: number;
-  /** An invite link's token. */
-  link?: string;
-}
-
-export interface LinkFileRequest {
-  file?: FilePlace;
-}
-
-export interface LinkFileResponse {
-  /** A path and query string on this server. Append "&size=small" or "&size=medium" for a thumbnail. */
-  path?: string;
-}
-
-export interface SharedFilesRequest {
-  conversation_id: number;
-  /** Returns messages before this seq. Zero starts at the newest. */
-  before?: number;
-  /** The page size. The default is 50. */
-  limit?: number;
-}
-
-export interface SharedFilesResponse {
-  events?: Event[];
-  /** Pass this to get the next page, even if this page is empty. Zero on the last page. */
-  before?: number;
-}
-
-export interface OpenOnceRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-}
-
-export interface OpenOnceResponse {
-  /** How long the calling device can download the image. */
-  seconds?: number;
-}
-
-export interface OpenableRequest {
-  conversation_id: number;
-  seq?: number;
-}
-
-export interface OpenableResponse {
-  yes?: boolean;
-}
-
-/**
- * FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
- * retry of the scan. Other users cannot download the file until the tenant's scanner accepts it.
- */
-export interface FileQuarantined {
-  ref?: string;
-}
-
-/** ObjectDiscarded is emitted when no file refers to an object any longer. It is never sent to clients. */
-export interface ObjectDiscarded {
-  object?: string;
-}
-
-export type FileMetadataKind =
-  | 'DOCUMENT'
-  | 'IMAGE'
-  | 'AUDIO'
-  | 'VIDEO';
-
-export type OwnFileState =
-  | 'UPLOADING'
-  | 'READY'
-  /** The file is waiting to be scanned. */
-  | 'HELD'
-  /** The scanner rejected the file, and its content was deleted. */
-  | 'REFUSED';
-
-export interface BeginEncryptedFileRequest {
-  /** The size of the encrypted file. */
-  bytes?: number;
-}
-
-export interface BeginEncryptedFileResponse {
-  /** 32 random hex digits. */
-  id?: string;
-  /** Authorizes Delete. */
-  delete_token?: string;
-  /** When the file is deleted, in Unix milliseconds. It is always midnight UTC. */
-  expires_at?: number;
-}
-
-export interface DeleteEncryptedFileRequest {
-  id?: string;
-  delete_token?: string;
-}
-
-export type DeleteEncryptedFileResponse = Record<string, never>;
-
-/** A ChatFolder is a named filter for the chat list. */
-export interface ChatFolder {
-  /** Unique for the user, and never reused. */
-  folder_id?: number;
-  name?: string;
-  rules?: FolderRules;
-}
-
-export type FolderRulesChatType =
-  | 'CHAT_TYPE_UNSPECIFIED'
-  /** Direct chats with the user's contacts, and saved messages. */
-  | 'CONTACTS'
-  /** Direct chats with other people. */
-  | 'NON_CONTACTS'
-  | 'GROUPS'
-  /** Channels and pages. */
-  | 'CHANNELS'
-  /** Direct chats with assistants. */
-  | 'ASSISTANTS';
-
-/**
- * FolderRules selects a folder's chats. A chat is in the folder if it is in `included_ids`, or if it has
- * one of the `chat_types` and no exclusion applies. Hidden chats and message requests are in no folder.
- */
-export interface FolderRules {
-  chat_types?: FolderRulesChatType[];
-  /** Up to 100 conversation IDs from the user's chat list. Chats that the user has left are removed. */
-  included_ids?: number[];
-  /** Like `included_ids`. A chat cannot be in both lists. */
-  excluded_ids?: number[];
-  exclude_muted?: boolean;
-  /** Exclude chats that have neither unread messages nor an unread mark. */
-  exclude_read?: boolean;
-  exclude_archived?: boolean;
-}
-
-export interface CreateFolderRequest {
-  request_id?: string;
-  /** 1 to 32 characters. */
-  name?: string;
-  rules?: FolderRules;
-}
-
-export interface CreateFolderResponse {
-  folder_id?: number;
-}
-
-export interface UpdateFolderRequest {
-  request_id?: string;
-  folder_id?: number;
-  /** 1 to 32 characters. */
-  name?: string;
-  rules?: FolderRules;
-}
-
-export type UpdateFolderResponse = Record<string, never>;
-
-export interface ChangeFolderChatsRequest {
-  request_id?: string;
-  folder_id?: number;
-  /** Chats to add to the included list and remove from the excluded list. */
-  included_ids?: number[];
-  /** Chats to add to the excluded list and remove from the included list. */
-  excluded_ids?: number[];
-}
-
-export type ChangeFolderChatsResponse = Record<string, never>;
-
-export interface MoveFolderRequest {
-  request_id?: string;
-  folder_id?: number;
-  /** The new 1-based position. A position past the end moves the folder to the end. */
-  position?: number;
-}
-
-export type MoveFolderResponse = Record<string, never>;
-
-export interface DeleteFolderRequest {
-  request_id?: string;
-  folder_id?: number;
-}
-
-export type DeleteFolderResponse = Record<string, never>;
-
-export type ListFoldersRequest = Record<string, never>;
-
-export interface ListFoldersResponse {
-  folders?: ChatFolder[];
-  /** The number of folders that the caller can have. */
-  max_folders?: number;
-}
-
-/**
- * FoldersChanged is sent to a user's devices when a folder is created, changed, moved or deleted. Call
- * Folders.List for the new state.
- */
-export type FoldersChanged = Record<string, never>;
 
 export interface AddFriendRequest {
   request_id?: string;
@@ -9321,1959 +13487,6 @@ export interface PendingFriend {
   answers?: string[];
 }
 
-export interface CreateCustomRoleRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** 1 to 32 characters. Must be unique in the conversation, ignoring case. */
-  name?: string;
-  allows?: RightKind[];
-  denies?: RightKind[];
-}
-
-export interface CreateCustomRoleResponse {
-  role_id?: number;
-}
-
-/** ChangeCustomRoleRequest replaces the role's `name`, `allows` and `denies`. */
-export interface ChangeCustomRoleRequest {
-  conversation_id: number;
-  request_id?: string;
-  role_id?: number;
-  name?: string;
-  allows?: RightKind[];
-  denies?: RightKind[];
-}
-
-export type ChangeCustomRoleResponse = Record<string, never>;
-
-export interface DeleteCustomRoleRequest {
-  conversation_id: number;
-  request_id?: string;
-  role_id?: number;
-}
-
-export type DeleteCustomRoleResponse = Record<string, never>;
-
-export interface AssignRolesRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_id?: string;
-  /** The IDs of the custom roles to add. */
-  give?: number[];
-  /** The IDs of the custom roles to remove. */
-  take?: number[];
-}
-
-export type AssignRolesResponse = Record<string, never>;
-
-export interface SetMemberTitleRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_id?: string;
-  /** Up to 16 characters. An empty string clears the title. */
-  title?: string;
-}
-
-export type SetMemberTitleResponse = Record<string, never>;
-
-/**
- * RestrictMemberRequest replaces a member's restriction. To mute a member, deny all rights from SEND to
- * CHANGE_INFO.
- */
-export interface RestrictMemberRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_id?: string;
-  /** The rights to deny. An empty list lifts the restriction. */
-  denies?: RightKind[];
-  /**
-   * When the restriction expires, in Unix milliseconds. It is permanent if this is unset, less than 30
-   * seconds away or more than 366 days away. The tenant can set any time.
-   */
-  until?: number;
-}
-
-export type RestrictMemberResponse = Record<string, never>;
-
-/**
- * A MemberAttribute is an app-defined key-value pair on a member. Anyone who can see the member can read
- * it.
- */
-export interface MemberAttribute {
-  /** 1 to 16 bytes. */
-  key?: string;
-  /** Up to 512 bytes. */
-  value?: string;
-}
-
-export interface SetMemberAttributesRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_id?: string;
-  /** An empty value deletes the attribute. Other attributes are unchanged. */
-  attributes?: MemberAttribute[];
-}
-
-export type SetMemberAttributesResponse = Record<string, never>;
-
-export interface AskToJoinRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** A note to the moderators, or the answer to a tribe's question. Up to 500 characters. */
-  text?: string;
-  /** Optional. The token of an invite link that requires approval. */
-  link?: string;
-}
-
-export type AskToJoinResponse = Record<string, never>;
-
-export interface WithdrawJoinRequestRequest {
-  conversation_id: number;
-  request_id?: string;
-}
-
-export type WithdrawJoinRequestResponse = Record<string, never>;
-
-export interface ListJoinRequestsRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. */
-  limit?: number;
-}
-
-export interface ListJoinRequestsResponse {
-  requests?: JoinRequestItem[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface JoinRequestItem {
-  user_id?: string;
-  /** Empty if the caller has blocked the requester, or is a minor who does not know them. */
-  text?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  /** The name of the invite link that was used, if any. */
-  link_name?: string;
-}
-
-export interface DecideJoinRequestRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_id?: string;
-  approve?: boolean;
-}
-
-export type DecideJoinRequestResponse = Record<string, never>;
-
-export type OwnJoinRequestsRequest = Record<string, never>;
-
-export interface OwnJoinRequestsResponse {
-  conversation_ids?: number[];
-}
-
-export interface CreateInviteLinkRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Up to 32 characters. Visible only to the link's creator and moderators. */
-  name?: string;
-  /** When the link expires, in Unix milliseconds, up to 366 days ahead. Zero means never. */
-  until?: number;
-  /** How many users can join with the link, up to 99,999. Zero means unlimited. */
-  max_uses?: number;
-  /** Users must request to join. Cannot be combined with `max_uses`. */
-  needs_approval?: boolean;
-}
-
-export interface CreateInviteLinkResponse {
-  link?: InviteLinkItem;
-}
-
-export interface ListInviteLinksRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. */
-  limit?: number;
-}
-
-export interface ListInviteLinksResponse {
-  links?: InviteLinkItem[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface InviteLinkItem {
-  link_id?: number;
-  /** The secret to pass as `link` to Get, Join and AskToJoin. Empty if the caller lacks the INVITE right. */
-  token?: string;
-  name?: string;
-  /** The creator's user ID. */
-  by?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  /** When the link expires, in Unix milliseconds. Zero means never. */
-  until?: number;
-  max_uses?: number;
-  uses?: number;
-  needs_approval?: boolean;
-}
-
-export interface RevokeInviteLinkRequest {
-  conversation_id: number;
-  request_id?: string;
-  link_id?: number;
-}
-
-export type RevokeInviteLinkResponse = Record<string, never>;
-
-export interface AdminLogRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. */
-  limit?: number;
-  /** The kinds of entries to return. Empty means all. */
-  kinds?: AdminLogEntryWhat[];
-  /** If set, returns only actions performed by or on this user. */
-  user_id?: string;
-}
-
-export interface AdminLogResponse {
-  /** Newest first. With a filter, a page can be empty even if more follow. */
-  acts?: AdminLogEntry[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-/**
- * CustomRolesChanged is sent to members when a custom role is created, changed or deleted. Call Groups.Get
- * to refresh the user's rights.
- */
-export type CustomRolesChanged = Record<string, never>;
-
-/**
- * OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
- * message request is accepted. Call Groups.Get or Dialogs.Sync for the new values. If a device misses this
- * signal, its next sync reports the dialog as changed.
- */
-export type OwnRightsChanged = Record<string, never>;
-
-/** JoinRequestsChanged is sent to members with the APPROVE right when a join request is created or closed. */
-export type JoinRequestsChanged = Record<string, never>;
-
-/**
- * JoinRequestEnded is sent to a user when their join request is approved, declined or withdrawn. On
- * approval, DialogJoined is sent first.
- */
-export interface JoinRequestEnded {
-  conversation_id?: number;
-}
-
-/** CreateGroupRequest requires a `request_id`, from which the group's ID is derived. */
-export interface CreateGroupRequest {
-  request_id: string;
-  name?: string;
-  /** Optional. The ref of an image that the caller has uploaded. */
-  photo?: string;
-  announcement?: string;
-  /** Users to add or invite. See Invite. */
-  user_ids?: string[];
-  /** By default, all members can send and invite, and only admins can pin and change the group's info. */
-  permissions?: Permissions;
-  /** Hides earlier messages from new members. */
-  history_hidden?: boolean;
-  /** The default is INVITED. */
-  join_rule?: JoinRule;
-  /**
-   * Encrypts messages end to end. It cannot be changed later. An encrypted group has at most 100 members,
-   * hides earlier messages from new members, and cannot be public.
-   */
-  encrypted?: boolean;
-  details?: ChatDetails;
-  /** The member limit, including the owner. Zero means `max_group_members`. */
-  max_members?: number;
-  /** Adds `user_ids` by the rules of Add instead of Invite. Requires a server key. */
-  add_directly?: boolean;
-}
-
-export interface CreateGroupResponse {
-  conversation_id?: number;
-  /** See InviteResponse for `user_ids`, `refused` and `invited`. */
-  user_ids?: string[];
-  refused?: string[];
-  invited?: string[];
-}
-
-export interface GetGroupRequest {
-  conversation_id: number;
-  /** An invite link token, which lets a non-member preview the conversation. */
-  link?: string;
-}
-
-/**
- * GetGroupResponse describes a conversation. The preview for non-members contains only the type, name,
- * photo, announcement, member count and the fields about joining.
- */
-export interface GetGroupResponse {
-  conversation_id?: number;
-  name?: string;
-  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
-  photo?: string;
-  announcement?: string;
-  members?: number;
-  permissions?: Permissions;
-  history_hidden?: boolean;
-  join_rule?: JoinRule;
-  /** Unix milliseconds. */
-  created_at?: number;
-  /** The caller's rank. Unset for non-members. */
-  role?: Role;
-  /** GROUP, CHANNEL or TRIBE. */
-  type?: ConversationType;
-  /** Channels only: whether posts show their author. */
-  signatures?: boolean;
-  /**
-   * Whether the conversation is large. A large conversation sends events only to subscribed clients, so
-   * subscribe to it while it is on screen.
-   */
-  large?: boolean;
-  /** Set for a public chat, which non-members can read. */
-  username?: string;
-  /** For non-members of a public chat: whether clients should disable copying. */
-  protected?: boolean;
-  /** The caller's current rights. */
-  rights?: RightKind[];
-  roles?: CustomRole[];
-  /** The caller's membership. */
-  me?: GroupMember;
-  /** The number of pending join requests, capped at 100. Requires APPROVE. */
-  requests?: number;
-  /** Whether the caller must use AskToJoin to become a member. */
-  needs_approval?: boolean;
-  /** Whether the caller has a pending join request. */
-  requested?: boolean;
-  /**
-   * How long moderators can read the original text of edited or deleted messages, in milliseconds. Zero
-   * means that originals are not kept. Clients should disclose this to members.
-   */
-  originals_kept_ms?: number;
-  /** The tribe that the group belongs to, or zero. */
-  tribe_id?: number;
-  /** The minimum time between a member's messages, or zero if slow mode is off. */
-  slow_mode_seconds?: number;
-  /** Whether messages are end-to-end encrypted. */
-  encrypted?: boolean;
-  details?: ChatDetails;
-  /** The group's own member limit, or zero. The tenant gets the effective limit. */
-  max_members?: number;
-  /** Set only for the tenant. Users find the owner with Members. */
-  owner_id?: string;
-}
-
-export interface GroupActivityRequest {
-  conversation_id: number;
-  /** Returns only changes after this seq. */
-  after?: number;
-  /** Returns only changes before this seq. Zero starts at the newest. */
-  before?: number;
-}
-
-export interface GroupActivityResponse {
-  /** Up to 100 changes, newest first. */
-  items?: GroupActivity[];
-  /** Whether the range has older changes. To fetch them, set `before` to the last item's seq. */
-  more?: boolean;
-}
-
-export interface SetGroupUsernameRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** The username without "@". Omit it to make the chat private. */
-  username?: string;
-}
-
-export type SetGroupUsernameResponse = Record<string, never>;
-
-/**
- * GroupMembersRequest selects a page of members, in a stable but arbitrary order. In a channel,
- * subscribers see only the owner and admins, and admins see up to `subscribers_shown` subscribers.
- */
-export interface GroupMembersRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. The tenant can request 500. */
-  limit?: number;
-  /** Returns only the owner and admins. */
-  admins?: boolean;
-}
-
-export interface GroupMembersResponse {
-  members?: GroupMember[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface GroupMember {
-  user_id?: string;
-  role?: Role;
-  /** Unix milliseconds. */
-  joined_at?: number;
-  title?: string;
-  /**
-   * The IDs of the member's custom roles. Roles that allow no rights are visible only to the member and
-   * moderators, as are `lapsed_roles`, `restriction` and `how`.
-   */
-  roles?: number[];
-  /**
-   * Roles that the member gave up or lost by leaving. The rights that they deny stay denied until a
-   * moderator removes the role.
-   */
-  lapsed_roles?: number[];
-  restriction?: Restriction;
-  /** How the member joined. */
-  how?: AdmissionHow;
-  /** Set only by GetMembers. */
-  attributes?: MemberAttribute[];
-  /** Whether the caller outranks the member. Set only by GetMembers. */
-  outranked?: boolean;
-  /**
-   * Whether the member is a bot with access to all messages. Other bots see only commands and replies to
-   * their own messages. Clients must show this in the member list.
-   */
-  reads_messages?: boolean;
-}
-
-export interface GetGroupMembersRequest {
-  conversation_id: number;
-  user_ids?: string[];
-}
-
-export interface GetGroupMembersResponse {
-  members?: GroupMember[];
-}
-
-/**
- * InviteRequest lists the users to add or invite. Inviting a banned user requires the BAN right, and lifts
- * the ban.
- */
-export interface InviteRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_ids?: string[];
-  /**
-   * Optional. The ID of another conversation that the caller shares with the users, for users whose
-   * privacy settings let only acquaintances add them. Direct conversations are detected automatically.
-   */
-  via?: number;
-}
-
-/**
- * InviteResponse reports the result for each user. If the caller cannot see a channel's subscribers, the
- * result does not reveal who is subscribed, has left or is banned.
- */
-export interface InviteResponse {
-  /** Users who are now members, including existing members. */
-  user_ids?: string[];
-  /** Users that the caller cannot invite. */
-  refused?: string[];
-  /** Users who were sent an invitation. For privacy, this includes users whose settings discard it. */
-  invited?: string[];
-}
-
-export interface AddGroupMembersRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_ids?: string[];
-}
-
-export interface AddGroupMembersResponse {
-  /** The users who were not members before. */
-  user_ids?: string[];
-}
-
-export interface JoinedGroupsRequest {
-  user_id: string;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is 100. */
-  limit?: number;
-}
-
-export interface JoinedGroupsResponse {
-  /** A page can be short or empty even if more follow. */
-  groups?: JoinedGroup[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface JoinedGroup {
-  conversation_id?: number;
-  name?: string;
-}
-
-/**
- * InviteAllRequest invites the members of the conversation `via`, one page per call. The caller must be a
- * member of `via`, and needs the APPROVE right there if it has more members than a single Invite call
- * accepts. Banned users are skipped.
- */
-export interface InviteAllRequest {
-  conversation_id: number;
-  request_id?: string;
-  via?: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-}
-
-export interface InviteAllResponse {
-  /** See InviteResponse for `user_ids`, `refused` and `invited`. */
-  user_ids?: string[];
-  refused?: string[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-  invited?: string[];
-}
-
-export interface AddedByRequest {
-  user_id?: string;
-}
-
-export interface AddedByResponse {
-  /** Limited to the 500 most recent. */
-  conversation_ids?: number[];
-}
-
-export type InvitationsRequest = Record<string, never>;
-
-/** InvitationsResponse lists the invitations, sorted by conversation ID. */
-export interface InvitationsResponse {
-  invitations?: Invitation[];
-}
-
-export interface DeclineInvitationRequest {
-  conversation_id: number;
-  request_id?: string;
-}
-
-export type DeclineInvitationResponse = Record<string, never>;
-
-export interface JoinRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Optional. An invite link token. */
-  link?: string;
-}
-
-export type JoinResponse = Record<string, never>;
-
-export interface LeaveRequest {
-  conversation_id: number;
-  request_id?: string;
-}
-
-export type LeaveResponse = Record<string, never>;
-
-/**
- * RemoveRequest removes and bans a user. The ban lasts until it expires, or until a member with the BAN
- * right invites or unbans the user. Users who have already left can also be banned.
- */
-export interface RemoveRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_id?: string;
-  /**
-   * When the ban expires, in Unix milliseconds. The ban is permanent if this is unset, less than 30
-   * seconds away or more than 366 days away. The tenant can set any time.
-   */
-  until?: number;
-  /**
-   * Also deletes all of the user's messages, asynchronously. Their reactions and votes are kept. Requires
-   * the DELETE_MESSAGES right.
-   */
-  delete_messages?: boolean;
-  /** Removes a current member without banning them, so that they can join again. */
-  no_ban?: boolean;
-}
-
-export type RemoveResponse = Record<string, never>;
-
-export interface BansRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. */
-  limit?: number;
-}
-
-export interface BansResponse {
-  users?: BannedUser[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface BannedUser {
-  user_id?: string;
-  /** The ID of the user who issued the ban. */
-  by?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  /** When the ban expires, in Unix milliseconds. Zero means never. */
-  until?: number;
-}
-
-export interface UnbanRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_id?: string;
-}
-
-export type UnbanResponse = Record<string, never>;
-
-/** SetRoleRequest promotes or demotes a member. Setting `role` to OWNER transfers ownership. */
-export interface SetRoleRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_id?: string;
-  role?: Role;
-}
-
-export type SetRoleResponse = Record<string, never>;
-
-/**
- * ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
- * every right that the change grants or removes.
- */
-export interface ChangeGroupRequest {
-  conversation_id: number;
-  request_id?: string;
-  name?: string;
-  /** The ref of an image that the caller has uploaded, or empty to remove the photo. Not for tribes. */
-  photo?: string;
-  announcement?: string;
-  permissions?: Permissions;
-  history_hidden?: boolean;
-  join_rule?: JoinRule;
-  /** Clears `permissions.withheld`. */
-  withhold_nothing?: boolean;
-  /**
-   * Groups only. The minimum time between a member's messages, up to 3,600. Zero turns off slow mode. Admins
-   * and other moderators are exempt. A message that is sent too early fails with `slow_mode_wait`.
-   */
-  slow_mode_seconds?: number;
-  details?: ChatDetails;
-  /** As in CreateGroupRequest. Lowering it removes no members. */
-  max_members?: number;
-}
-
-export type ChangeGroupResponse = Record<string, never>;
-
-/**
- * DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
- * to the history that they could see before.
- */
-export interface DissolveRequest {
-  conversation_id: number;
-  request_id?: string;
-}
-
-export type DissolveResponse = Record<string, never>;
-
-/** GroupCreated is the first event of a group. */
-export interface GroupCreated {
-  name?: string;
-}
-
-/** MemberJoined is sent to members when a user joins. It is not sent in channels or large conversations. */
-export interface MemberJoined {
-  /**
-   * The new member. The event's `by` is the user who added them, or the member if they joined on their
-   * own.
-   */
-  user_id?: string;
-}
-
-/** MemberLeft is sent when a member leaves. It is the last event that the departing member receives. */
-export interface MemberLeft {
-  user_id?: string;
-}
-
-/**
- * MemberRemoved is sent when a moderator removes a member. It is the last event that the removed member
- * receives.
- */
-export interface MemberRemoved {
-  user_id?: string;
-}
-
-/**
- * RoleChanged is sent to members when a member is promoted or demoted. Channels send AdminsChanged
- * instead.
- */
-export interface RoleChanged {
-  user_id?: string;
-  role?: Role;
-}
-
-/**
- * GroupChanged is sent to members when the name, announcement or settings change. It contains all current
- * values.
- */
-export interface GroupChanged {
-  name?: string;
-  /** Set while the chat is public. */
-  username?: string;
-  announcement?: string;
-  permissions?: Permissions;
-  history_hidden?: boolean;
-  join_rule?: JoinRule;
-  /** Zero means that slow mode is off. */
-  slow_mode_seconds?: number;
-  details?: ChatDetails;
-  max_members?: number;
-}
-
-/**
- * GroupPhotoChanged is sent to members when the photo is set or removed. Groups.Get and Dialogs.Sync return
- * the new photo.
- */
-export type GroupPhotoChanged = Record<string, never>;
-
-/** GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event. */
-export type GroupDissolved = Record<string, never>;
-
-/** MembersJoined is sent instead of MemberJoined when several users are added at once. */
-export interface MembersJoined {
-  user_ids?: string[];
-}
-
-/** InvitationReceived is sent to a user when they are invited to a conversation. */
-export interface InvitationReceived {
-  invitation?: Invitation;
-}
-
-/**
- * InvitationEnded is sent to a user when their invitation is accepted, declined, canceled or expires, or
- * when they block its sender.
- */
-export interface InvitationEnded {
-  conversation_id?: number;
-}
-
-/** An Invitation is a user's pending invitation to a conversation. */
-export interface Invitation {
-  conversation_id?: number;
-  /** The user ID of the most recent inviter. */
-  by?: string;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-export interface InviteGuardianRequest {
-  request_id?: string;
-  /** Invalidates the current code and creates a new one. */
-  renew?: boolean;
-}
-
-export interface InviteGuardianResponse {
-  /** For example, "k7q-w2m-9dx". */
-  code?: string;
-  /** Unix milliseconds. */
-  expires_at?: number;
-}
-
-export interface ShowGuardianCodeRequest {
-  code: string;
-}
-
-export interface ShowGuardianCodeResponse {
-  user_id?: string;
-}
-
-export interface AcceptGuardianRequest {
-  request_id?: string;
-  code: string;
-  /** The purposes to allow, from Consents.List. May be empty. */
-  purposes?: string[];
-}
-
-export interface AcceptGuardianResponse {
-  user_id?: string;
-}
-
-export type ListGuardiansRequest = Record<string, never>;
-
-export interface ListGuardiansResponse {
-  /** The caller's guardian, if any. */
-  guardian?: GuardianItem;
-  /** The minors for whom the caller is the guardian. */
-  wards?: GuardianItem[];
-}
-
-export interface GuardianItem {
-  user_id?: string;
-  /** The purposes that the guardian allows. The minor must still consent to each. */
-  purposes?: string[];
-  /** When the guardianship was created or last updated, in Unix milliseconds. */
-  at?: number;
-}
-
-export interface AllowWardRequest {
-  request_id?: string;
-  user_id?: string;
-  purposes?: string[];
-}
-
-export type AllowWardResponse = Record<string, never>;
-
-export interface WithdrawGuardianRequest {
-  request_id?: string;
-  user_id?: string;
-}
-
-export type WithdrawGuardianResponse = Record<string, never>;
-
-/**
- * GuardianChanged is sent to a minor's devices when they gain or lose a guardian, or when the allowed
- * purposes change.
- */
-export type GuardianChanged = Record<string, never>;
-
-/** WardsChanged is sent to a guardian's devices when one of their guardianships starts, changes or ends. */
-export type WardsChanged = Record<string, never>;
-
-export interface AllowInlineBotRequest {
-  request_id?: string;
-  bot_id?: string;
-}
-
-export type AllowInlineBotResponse = Record<string, never>;
-
-export interface RevokeInlineBotRequest {
-  request_id?: string;
-  bot_id?: string;
-}
-
-export type RevokeInlineBotResponse = Record<string, never>;
-
-export type ListInlineBotsRequest = Record<string, never>;
-
-export interface ListInlineBotsResponse {
-  /** Sorted by ID. */
-  allowed?: BotInfo[];
-  /**
-   * The IDs of the allowed bots whose results the caller sends most, best first. Search.SetFrequent turns
-   * this list off and deletes its data.
-   */
-  frequent_ids?: string[];
-}
-
-export interface InlineQueryRequest {
-  bot_id?: string;
-  /** The chat in which the user is typing. */
-  conversation_id?: number;
-  /** Up to 256 characters. It can be empty. */
-  query?: string;
-  /** The `next_offset` of the previous page. */
-  offset?: string;
-}
-
-export interface InlineQueryResponse {
-  /** Up to 50. */
-  results?: InlineResult[];
-  /** Empty on the last page. */
-  next_offset?: string;
-  /** If set, show a button with this text, which sends "/start " and `start_parameter` to the bot in a direct chat. */
-  button_text?: string;
-  start_parameter?: string;
-}
-
-/** An InlineResult is a message that a bot offers. Its tokens work only for the caller, and for an hour. */
-export interface InlineResult {
-  /** The type in the Telegram Bot API, such as "article", "photo" or "gif". */
-  type?: string;
-  /** Can be empty for an image. */
-  title?: string;
-  description?: string;
-  /** For Prepare. */
-  token?: string;
-  /** For Thumbnail. Empty if the result has no thumbnail. */
-  thumbnail_token?: string;
-}
-
-export interface InlineThumbnailRequest {
-  token?: string;
-}
-
-export interface InlineThumbnailResponse {
-  /** Up to 1 MiB. */
-  image?: string;
-  mime?: string;
-}
-
-export interface PrepareInlineResultRequest {
-  token?: string;
-}
-
-/** An InlineMessage contains the fields of a SendRequest that sends an inline result. */
-export interface InlineMessage {
-  content?: Content;
-  via?: ViaBot;
-}
-
-/** InlineQueryStarted carries a query to the node that delivers the bot's updates. Clients never receive it. */
-export interface InlineQueryStarted {
-  query_id?: string;
-  /** The bot's user number. */
-  bot?: number;
-  query?: string;
-  offset?: string;
-  /** As in the Telegram Bot API. */
-  chat_type?: string;
-}
-
-/** InlineQueryAnswered carries results to the node where the user is waiting. Clients never receive it. */
-export interface InlineQueryAnswered {
-  query_id?: string;
-  response?: InlineQueryResponse;
-}
-
-/** DeviceAddress identifies one key store of a user. */
-export interface DeviceAddress {
-  user_id?: string;
-  address?: string;
-}
-
-/** A Prekey is a signed one-time key or fallback key. */
-export interface Prekey {
-  /** Such as "signed_curve25519:AAAAAQ". At most 64 bytes. */
-  id?: string;
-  /** The key object as JSON. At most 512 bytes. */
-  key?: string;
-}
-
-export interface UserKeysDevice {
-  address?: string;
-  /** The device keys as JSON, signed by the device and by the self-signing key. */
-  device_keys?: string;
-}
-
-/** UserKeys contains a user's public keys. Only `user_id` is set if the user has none, or does not exist. */
-export interface UserKeys {
-  user_id?: string;
-  /** The cross-signing key as JSON. */
-  master_key?: string;
-  /** The cross-signing key as JSON. */
-  self_signing_key?: string;
-  /** The cross-signing key as JSON. Set only for the caller. */
-  user_signing_key?: string;
-  devices?: UserKeysDevice[];
-}
-
-export type KeyStatusRequest = Record<string, never>;
-
-export interface KeyStatusResponse {
-  /** Whether the tenant offers end-to-end encryption. */
-  available?: boolean;
-  /** Whether new direct conversations are encrypted. */
-  encrypt_directs?: boolean;
-  keys?: UserKeys;
-  /** As in SetIdentityRequest. */
-  secrets?: string;
-  /** The calling device's address, if it has one. */
-  address?: string;
-}
-
-export interface SetIdentityRequest {
-  request_id?: string;
-  /** The cross-signing key as JSON. At most 2 KiB. */
-  master_key?: string;
-  /** The cross-signing key as JSON. At most 2 KiB. */
-  self_signing_key?: string;
-  /** The cross-signing key as JSON. At most 2 KiB. */
-  user_signing_key?: string;
-  /** The private keys, encrypted to the user's recovery key. At most 2 KiB. */
-  secrets?: string;
-  /** Replaces an existing identity. This deletes all addresses, and empties the vault. */
-  replace?: boolean;
-}
-
-export type SetIdentityResponse = Record<string, never>;
-
-export interface PublishKeysRequest {
-  /** Up to 64 lowercase letters and digits. */
-  address?: string;
-  /** The caller's master key, exactly as Status returns it. */
-  master_key?: string;
-  /** The signed device keys as JSON. At most 2 KiB. */
-  device_keys?: string;
-  /**
-   * New one-time keys. Keys from the previous upload are ignored, so a retry is safe. An address keeps its
-   * newest 100 keys.
-   */
-  one_time_keys?: Prekey[];
-  /** If set, replaces the fallback key. */
-  fallback_key?: Prekey;
-}
-
-export interface PublishKeysResponse {
-  /** The number of unclaimed one-time keys. */
-  one_time_keys?: number;
-  /** Whether there is a fallback key that has not been claimed yet. */
-  has_fallback_key?: boolean;
-}
-
-export interface GetKeysRequest {
-  user_ids?: string[];
-}
-
-export interface GetKeysResponse {
-  /**
-   * The keys in the order of the request. To limit its size, the response can end early; request the
-   * remaining users again.
-   */
-  users?: UserKeys[];
-}
-
-export interface ClaimKeysRequest {
-  devices?: DeviceAddress[];
-}
-
-export interface ClaimKeysResponse {
-  keys?: ClaimedKey[];
-}
-
-export interface ClaimedKey {
-  user_id?: string;
-  address?: string;
-  key?: Prekey;
-}
-
-/** An OutgoingEnvelope is encrypted data for one device. */
-export interface OutgoingEnvelope {
-  user_id?: string;
-  address?: string;
-  /** An age file for `address`. At most 40 KiB. */
-  body?: string;
-  /** Optional. A pass that this device issued to the caller. */
-  pass?: string;
-  /** Sends the device a push notification without a sender or text. Ignored with `conversation_id`. */
-  notify?: boolean;
-}
-
-export interface SendEnvelopesRequest {
-  envelopes?: OutgoingEnvelope[];
-  /**
-   * Set this to send keys to the members of an encrypted conversation. The recipients' privacy rules then do
-   * not apply, and the envelopes are marked `keys_only`.
-   */
-  conversation_id?: number;
-}
-
-export interface SendEnvelopesResponse {
-  /** Addresses that do not exist. Fetch the user's keys again. */
-  missing?: DeviceAddress[];
-  /** Mailboxes that had no room for this sender's envelope. Try again later. */
-  full?: DeviceAddress[];
-  /**
-   * Users who did not get their envelopes, because they must first accept or answer an ordinary message from the
-   * caller. Like a message request, this reveals no block.
-   */
-  needs_request?: string[];
-}
-
-export interface ReadMailboxRequest {
-  address?: string;
-}
-
-export interface ReadMailboxResponseItem {
-  /** Increases within the mailbox. */
-  number?: number;
-  body?: string;
-  /**
-   * The sender was admitted only as a member of a conversation. Accept keys and repairs from the envelope,
-   * but nothing about secret chats.
-   */
-  keys_only?: boolean;
-  /** Only a pass admitted the envelope, so it may continue a secret chat, but must not start one. */
-  pass_only?: boolean;
-}
-
-export interface ReadMailboxResponse {
-  envelopes?: ReadMailboxResponseItem[];
-  /** Whether more envelopes follow. Call Ack, and read again. */
-  more?: boolean;
-  /** As in PublishKeysResponse. */
-  one_time_keys?: number;
-  /** As in PublishKeysResponse. */
-  has_fallback_key?: boolean;
-}
-
-export interface AckMailboxRequest {
-  address?: string;
-  /** The number of the last envelope that the device has processed and stored. */
-  through?: number;
-}
-
-export type AckMailboxResponse = Record<string, never>;
-
-export interface MailboxPassRequest {
-  /** The calling device's address. */
-  address?: string;
-  /** The user who may send. */
-  user_id?: string;
-}
-
-export interface MailboxPassResponse {
-  pass?: string;
-}
-
-/** KeysChanged is sent to a user's devices when their identity or their set of addresses changes. */
-export type KeysChanged = Record<string, never>;
-
-/**
- * MailboxChanged is sent to a user's devices when a mailbox receives an envelope, or runs low on one-time
- * keys. The device with that address should call Mailbox.Read.
- */
-export interface MailboxChanged {
-  address?: string;
-}
-
-/** A LivePoint is a user's position, with coordinates in degrees. */
-export interface LivePoint {
-  latitude?: number;
-  longitude?: number;
-  /** The accuracy in meters, up to 1,500. Zero means unknown. */
-  accuracy_m?: number;
-  /** Degrees clockwise from north, 1 to 360. Zero means unknown. */
-  heading?: number;
-}
-
-export interface StartLiveRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** How long to share, from 60 to the `max_seconds` returned by Live.Own. */
-  seconds?: number;
-}
-
-export interface StartLiveResponse {
-  /** The seq of the live location message. */
-  seq?: number;
-  /** When sharing ends, in Unix milliseconds. */
-  until?: number;
-}
-
-export interface MoveLiveRequest {
-  conversation_id: number;
-  /** The seq returned by Start. */
-  seq?: number;
-  point?: LivePoint;
-  /**
-   * The proximity alert radius in meters, up to 100,000. When another member who is sharing comes within
-   * it, both users receive CameNear. Zero turns the alert off.
-   */
-  near_m?: number;
-}
-
-export type MoveLiveResponse = Record<string, never>;
-
-export interface StopLiveRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-}
-
-export type StopLiveResponse = Record<string, never>;
-
-export interface ListLiveRequest {
-  conversation_id: number;
-}
-
-export interface ListLiveResponse {
-  live?: LiveItem[];
-}
-
-export interface LiveItem {
-  seq?: number;
-  user_id?: string;
-  /** Can lag LiveMoved by up to a minute. Unset if there is no position yet or the caller may not see it. */
-  point?: LivePoint;
-  /** When `point` was reported. This and `until` are in Unix milliseconds. */
-  at?: number;
-  until?: number;
-  /** The proximity alert radius in meters. Set only for the caller's own live location. */
-  near_m?: number;
-  /**
-   * Whether the caller's SEE_LIVE rule and block list hide this live location from every recipient. The
-   * recipients' own settings are not considered. Set only for the caller's own live location.
-   */
-  unseen?: boolean;
-}
-
-export type OwnLiveRequest = Record<string, never>;
-
-export interface OwnLiveResponseItem {
-  conversation_id?: number;
-  seq?: number;
-  /** When sharing ends, in Unix milliseconds. */
-  until?: number;
-  /** Whether the calling device is the one sharing the location. */
-  here?: boolean;
-}
-
-export interface OwnLiveResponse {
-  live?: OwnLiveResponseItem[];
-  /** The longest duration that Start accepts. Zero if live locations are disabled. */
-  max_seconds?: number;
-}
-
-/** LiveMoved carries a new position. It is sent to the members who may see the live location. */
-export interface LiveMoved {
-  seq?: number;
-  point?: LivePoint;
-}
-
-/**
- * CameNear is sent to two users who can see each other's live locations when they come within either
- * user's `near_m`. It is sent once per approach. Changing `near_m` triggers another alert only if the
- * users have moved closer since the last one.
- */
-export interface CameNear {
-  /** The seq of the live location that moved. */
-  seq?: number;
-  other_seq?: number;
-  metres?: number;
-}
-
-/**
- * LiveEnded is sent to the members who can read a live location message when sharing ends. It gives no
- * reason. Clients should discard the last position.
- */
-export interface LiveEnded {
-  seq?: number;
-}
-
-/**
- * OwnLiveChanged is sent to the user's devices when one of the user's live locations starts or ends. Call
- * Live.Own to get the current list.
- */
-export type OwnLiveChanged = Record<string, never>;
-
-export interface SetDiscreetRequest {
-  conversation_id: number;
-  request_id?: string;
-  on?: boolean;
-}
-
-export type SetDiscreetResponse = Record<string, never>;
-
-export interface SetProtectedRequest {
-  conversation_id: number;
-  request_id?: string;
-  on?: boolean;
-}
-
-export interface SetProtectedResponse {
-  /** Whether the conversation is now protected. It remains true while the peer has protection on. */
-  protected?: boolean;
-}
-
-/** ProtectionChanged is sent to a conversation's members when a member turns content protection on or off. */
-export interface ProtectionChanged {
-  /** The value that the member set. */
-  on?: boolean;
-  /** Whether the conversation is protected now. */
-  protected?: boolean;
-}
-
-/**
- * SetInterestsRequest has no request_id, because the stored hash used to detect retries could reveal
- * deleted tags.
- */
-export interface SetInterestsRequest {
-  /** Up to 20 tags of up to 30 characters each. */
-  tags?: string[];
-}
-
-export type SetInterestsResponse = Record<string, never>;
-
-export interface PauseInterestsRequest {
-  request_id?: string;
-  paused?: boolean;
-}
-
-export type PauseInterestsResponse = Record<string, never>;
-
-export type GetInterestsRequest = Record<string, never>;
-
-export interface GetInterestsResponse {
-  /**
-   * The normalized tags: Unicode NFKC, lowercase, with whitespace collapsed and any leading # and
-   * duplicates removed.
-   */
-  tags?: string[];
-  paused?: boolean;
-}
-
-/**
- * InterestsChanged is sent to the user's devices when the user changes their tags, or pauses or resumes
- * matching. It omits the tags, to keep them out of the event log.
- */
-export type InterestsChanged = Record<string, never>;
-
-export interface ShowNearbyRequest {
-  /**
-   * An H3 cell in hexadecimal, such as "881fb4675bfffff". A caller who is already visible can omit it to
-   * change only the duration.
-   */
-  cell?: string;
-  /** How long to stay visible, up to `nearby_max_duration`. The default is 3 hours. */
-  minutes?: number;
-}
-
-export interface ShowNearbyResponse {
-  /** The H3 cell that other users can learn. Show it to the caller on a map. */
-  area?: string;
-  /** When visibility ends, in Unix milliseconds. */
-  until?: number;
-}
-
-export interface MoveNearbyRequest {
-  cell?: string;
-}
-
-export interface MoveNearbyResponse {
-  area?: string;
-  /** When other users will see the new area, in Unix milliseconds. Zero if they already do. */
-  from?: number;
-}
-
-export interface HideNearbyRequest {
-  request_id?: string;
-}
-
-export type HideNearbyResponse = Record<string, never>;
-
-export type NearbyStateRequest = Record<string, never>;
-
-export interface NearbyStateResponse {
-  /** Whether the caller can opt in: the feature is enabled and the caller is an adult. */
-  offered?: boolean;
-  /** The H3 cell in which the caller is visible. Empty if the caller is hidden. */
-  area?: string;
-  /** When visibility ends, in Unix milliseconds. */
-  until?: number;
-  /** Whether the calling device is the one reporting the location. */
-  here?: boolean;
-  /** When a pending move becomes visible, in Unix milliseconds. No event is sent at that time. */
-  next_at?: number;
-  /** The longest duration that Show accepts. */
-  max_minutes?: number;
-}
-
-export interface FindNearbyRequest {
-  cursor?: string;
-}
-
-export interface FindNearbyResponse {
-  /**
-   * Each page is sorted nearest first. Later pages cover a wider region, but can still include closer
-   * users. If users appear or disappear between requests, a result may be repeated or skipped.
-   *
-   * With interest matching on, the same users are sorted across all pages by the number of shared tags,
-   * then by distance.
-   */
-  people?: NearbyPerson[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-  /** The token for calling Recheck with this page. Empty if the page is empty. */
-  recheck_token?: string;
-}
-
-export interface NearbyPerson {
-  user_id?: string;
-  /** An upper bound on the distance, computed from the two areas: 2, 5, 10, 25 or 50. */
-  within_km?: number;
-  /** The interests that this user shares with the caller. */
-  shared?: string[];
-}
-
-export interface RecheckNearbyRequest {
-  /** All users on one page of Find, in the same order. */
-  user_ids?: string[];
-  /** The token of that page. */
-  recheck_token?: string;
-}
-
-export interface RecheckNearbyResponse {
-  /** The users to remove from the list. No reason is given. */
-  gone_user_ids?: string[];
-}
-
-/**
- * SetNearbyFiltersRequest has no request_id, because the stored hash used to detect retries could reveal
- * deleted filters.
- */
-export interface SetNearbyFiltersRequest {
-  /** Omit it to clear all filters. */
-  filters?: NearbyFilters;
-}
-
-export type SetNearbyFiltersResponse = Record<string, never>;
-
-export type GetNearbyFiltersRequest = Record<string, never>;
-
-export interface GetNearbyFiltersResponse {
-  /** Absent if no filter is set. */
-  filters?: NearbyFilters;
-}
-
-/**
- * NearbyChanged is sent to the user's devices when the user's nearby visibility changes. It omits the
- * area, to keep locations out of the event log.
- */
-export type NearbyChanged = Record<string, never>;
-
-/**
- * NearbyFiltersChanged is sent to the user's devices when their filters change. Call Nearby.GetFilters to get
- * the new values.
- */
-export type NearbyFiltersChanged = Record<string, never>;
-
-/**
- * NearbyFilters limits a user's nearby list to the users who match every filter that is set. A profile field
- * that is hidden from the user counts as empty, so a filter cannot reveal it.
- */
-export interface NearbyFilters {
-  /** The largest `within_km` to list: 2, 5, 10 or 25. Zero means no limit. */
-  max_km?: number;
-  /** Any of "woman", "man" and "non-binary". Empty means everyone. */
-  genders?: string[];
-  /** Lists only users with an avatar. */
-  with_photo?: boolean;
-  /** Lists only users who share an interest. Ignored if the user has no tags or has paused matching. */
-  with_shared_interests?: boolean;
-}
-
-export interface OpenPageRequest {
-  request_id?: string;
-}
-
-export interface OpenPageResponse {
-  conversation_id?: number;
-}
-
-export interface GetPageRequest {
-  user_id: string;
-}
-
-export interface GetPageResponse {
-  /** The page's ID. Zero unless the page exists and the caller owns or follows it. */
-  conversation_id?: number;
-  /** Whether the caller has a pending follow request. */
-  asked?: boolean;
-}
-
-export interface FollowRequest {
-  request_id?: string;
-  user_id: string;
-  /**
-   * Optional. The ID of a group that the caller shares with the user, whose privacy settings may allow
-   * more to acquaintances.
-   */
-  conversation_id?: number;
-}
-
-export interface FollowResponse {
-  /** The page's ID. Zero if a follow request was sent instead. */
-  conversation_id?: number;
-}
-
-export interface UnfollowRequest {
-  request_id?: string;
-  user_id: string;
-}
-
-export type UnfollowResponse = Record<string, never>;
-
-export interface ListFollowRequestsRequest {
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. */
-  limit?: number;
-}
-
-export interface ListFollowRequestsResponse {
-  /** In a stable but arbitrary order. */
-  people?: PendingFollower[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface AcceptFollowerRequest {
-  request_id?: string;
-  user_id?: string;
-}
-
-export type AcceptFollowerResponse = Record<string, never>;
-
-export interface DeclineFollowerRequest {
-  request_id?: string;
-  user_id?: string;
-}
-
-export type DeclineFollowerResponse = Record<string, never>;
-
-export interface RemoveFollowerRequest {
-  request_id?: string;
-  user_id?: string;
-}
-
-export type RemoveFollowerResponse = Record<string, never>;
-
-export interface ListFollowersRequest {
-  user_id: string;
-  /** See FollowRequest.conversation_id. */
-  conversation_id?: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. */
-  limit?: number;
-}
-
-export interface ListFollowersResponse {
-  /** In a stable but arbitrary order. */
-  user_ids?: string[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface ListFollowedRequest {
-  user_id: string;
-  /** See FollowRequest.conversation_id. */
-  conversation_id?: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. */
-  limit?: number;
-}
-
-export interface ListFollowedResponse {
-  /** In no particular order. */
-  user_ids?: string[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-/** PageOpened is the first event of a page. */
-export interface PageOpened {
-  /** The page's owner. */
-  user_id?: string;
-}
-
-/**
- * FollowersChanged is sent to a page's owner when their number of followers or pending follow requests
- * changes. Changes are batched for up to 3 seconds.
- */
-export interface FollowersChanged {
-  followers?: number;
-  requests?: number;
-}
-
-/**
- * A PendingFollower is a follow request that is waiting for the page owner's approval. It is excluded from
- * the requester's data export, which would otherwise reveal whether the request was delivered.
- */
-export interface PendingFollower {
-  user_id?: string;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-/** OrderInfo contains the details that a buyer gives to a seller. Each has up to 128 characters. */
-export interface OrderInfo {
-  name?: string;
-  /** With the country code. */
-  phone_number?: string;
-  email?: string;
-  shipping_address?: ShippingAddress;
-}
-
-/** A ShippingAddress requires a country, a city and the first street line. */
-export interface ShippingAddress {
-  /** ISO 3166-1 alpha-2, such as "DE". */
-  country_code?: string;
-  state?: string;
-  city?: string;
-  street_line1?: string;
-  street_line2?: string;
-  post_code?: string;
-}
-
-/** A ShippingOption is a delivery method, whose prices are added to the invoice's. */
-export interface ShippingOption {
-  id?: string;
-  title?: string;
-  prices?: LabeledPrice[];
-}
-
-export type OrderState =
-  | 'STATE_UNSPECIFIED'
-  /** The bot is choosing shipping options. */
-  | 'AWAITING_SHIPPING'
-  /** The buyer can call Checkout. */
-  | 'READY'
-  /** The provider's page is open. */
-  | 'AWAITING_PAYMENT'
-  /** The amount is on hold, and the bot is checking the order. */
-  | 'AWAITING_APPROVAL'
-  | 'CAPTURING'
-  | 'CANCELING'
-  | 'PAID'
-  | 'FAILED';
-
-/** A Failure explains CANCELING and FAILED. The buyer is not charged, except possibly for RESULT_UNKNOWN. */
-export type OrderFailure =
-  | 'FAILURE_UNSPECIFIED'
-  /** The order expired or was replaced. */
-  | 'ABANDONED'
-  /** See `error_message`. */
-  | 'BOT_DECLINED'
-  | 'BOT_TIMEOUT'
-  /** The provider canceled the payment, or reported another amount. */
-  | 'PAYMENT_FAILED'
-  /** The provider was unreachable for a week, or reported an unexpected charge. */
-  | 'RESULT_UNKNOWN';
-
-/** An Order is one attempt to pay an invoice. */
-export interface Order {
-  order_id?: string;
-  state?: OrderState;
-  failure?: OrderFailure;
-  /** The bot's explanation. */
-  error_message?: string;
-  shipping_options?: ShippingOption[];
-  shipping_option_id?: string;
-  /** The provider's page, in AWAITING_PAYMENT. */
-  url?: string;
-}
-
-export interface PaymentFormRequest {
-  conversation_id?: number;
-  seq?: number;
-}
-
-export interface PaymentFormResponse {
-  invoice?: Invoice;
-  /** The provider's name. */
-  provider?: string;
-  saved_info?: OrderInfo;
-  /** The caller's latest order for this invoice that has not failed. */
-  last_order?: Order;
-}
-
-export interface BeginPaymentRequest {
-  conversation_id?: number;
-  seq?: number;
-  /** The details that the invoice needs. Only the seller receives them. Card numbers are rejected. */
-  order_info?: OrderInfo;
-  /** Save the details for later orders, and let the provider offer to save the card. */
-  save?: boolean;
-}
-
-export interface BeginPaymentResponse {
-  order?: Order;
-}
-
-export interface PaymentCheckoutRequest {
-  order_id?: string;
-  /** Required if the order has shipping options. */
-  shipping_option_id?: string;
-}
-
-export interface PaymentCheckoutResponse {
-  url?: string;
-}
-
-export interface GetPaymentOrderRequest {
-  order_id?: string;
-}
-
-export interface GetPaymentOrderResponse {
-  order?: Order;
-}
-
-export type SavedPaymentDataRequest = Record<string, never>;
-
-/** A Provider is one seller's account at a payment provider. */
-export interface SavedPaymentDataResponseProvider {
-  name?: string;
-  bot_id?: string;
-  status?: PaymentCustomerStatus;
-}
-
-export interface SavedPaymentDataResponse {
-  order_info?: OrderInfo;
-  /** The result of a deletion is listed for a week. */
-  providers?: SavedPaymentDataResponseProvider[];
-}
-
-export type ForgetPaymentDataRequest = Record<string, never>;
-
-export type ForgetPaymentDataResponse = Record<string, never>;
-
-export interface SetPaymentProviderRequest {
-  bot_id: string;
-  /** A restricted or secret API key. */
-  key?: string;
-  /** The signing secret of the webhook endpoint. Without it, payments are detected only by polling. */
-  webhook_secret?: string;
-}
-
-export interface GetPaymentProviderRequest {
-  bot_id: string;
-}
-
-/** PaymentProviderInfo describes how a bot accepts payments. */
-export interface PaymentProviderInfo {
-  /** Whether the server allows payments. */
-  enabled?: boolean;
-  /** Whether the bot has its own key. */
-  connected?: boolean;
-  /** The `provider_token` for sendInvoice, or empty if the bot cannot sell. */
-  token?: string;
-  test?: boolean;
-  /** The path on this server that receives the provider's events. */
-  webhook_path?: string;
-}
-
-/** PaymentJobDue tells the server to contact a provider about an order or a customer. Clients never receive it. */
-export interface PaymentJobDue {
-  order_id?: string;
-  customer?: number;
-}
-
-export type PaymentCustomerStatus =
-  | 'STATUS_UNSPECIFIED'
-  | 'SAVED'
-  | 'DELETING'
-  | 'DELETED'
-  /** The provider did not confirm the deletion within a week. */
-  | 'DELETION_FAILED';
-
-export interface PinRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** The seq of the message to pin. */
-  seq?: number;
-}
-
-export interface PinResponse {
-  /** The seq of the Pinned event, or 0 if the message was already pinned. */
-  seq?: number;
-}
-
-export interface UnpinRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** The seq of the message to unpin. Zero unpins all messages. */
-  seq?: number;
-}
-
-export interface UnpinResponse {
-  /** The seq of the Unpinned event, or 0 if nothing changed. */
-  seq?: number;
-}
-
-export interface ListPinsRequest {
-  conversation_id: number;
-  /** Return only messages with a lower seq. Omit it for the first page. */
-  before?: number;
-}
-
-/**
- * ListPinsResponse omits messages that were pinned while the caller was not a member. A page may be cut
- * short to limit its size.
- */
-export interface ListPinsResponse {
-  pins?: PinItem[];
-  /** Whether there are more pins. To fetch them, set `before` to the last message's seq. */
-  more?: boolean;
-}
-
-export interface PinItem {
-  message?: Event;
-  /** The user who pinned the message. Empty in a tribe, or if the caller cannot see the members. */
-  by?: string;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-/** Pinned is sent to a conversation's members when a message is pinned. */
-export interface Pinned {
-  /** Seq of the message. */
-  seq?: number;
-}
-
-/** Unpinned is sent to a conversation's members when one or all messages are unpinned. */
-export interface Unpinned {
-  /** The seq of the message, or 0 if all messages were unpinned. */
-  seq?: number;
-}
-
-export interface PutPlaceRequest {
-  request_id?: string;
-  conversation_id: number;
-  /** In degrees. Both coordinates are rounded to 5 decimal places, about one meter. */
-  latitude?: number;
-  longitude?: number;
-  /** When to remove the place, in Unix milliseconds, at most a year ahead. Zero means never. */
-  until?: number;
-}
-
-export type PutPlaceResponse = Record<string, never>;
-
-export interface RemovePlaceRequest {
-  request_id?: string;
-  conversation_id: number;
-}
-
-export type RemovePlaceResponse = Record<string, never>;
-
-export interface GetPlaceRequest {
-  conversation_id: number;
-}
-
-export interface GetPlaceResponse {
-  /** Unset if the conversation does not exist, is not on the map, or is hidden from the caller. */
-  place?: Place;
-}
-
-export interface AroundPlacesRequest {
-  /** The low 52 bits (the last 13 hex digits) of a resolution 5 H3 cell. */
-  district: number;
-  /** The cursor from the previous page. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum are 50. */
-  limit?: number;
-}
-
-export interface AroundPlacesResponse {
-  /**
-   * Roughly ordered from most to fewest members. A place whose member count changes between requests may
-   * be repeated or skipped.
-   */
-  places?: Place[];
-  /** The cursor for the next page. Keep paging until it is empty, even after a short page. */
-  cursor?: string;
-}
-
-export type OwnPlacesRequest = Record<string, never>;
-
-export interface OwnPlacesResponse {
-  conversation_ids?: number[];
-}
-
-/** A Place is the public information about a conversation on the map. */
-export interface Place {
-  conversation_id?: number;
-  type?: ConversationType;
-  name?: string;
-  /** The ref of a group's or channel's photo, if any. To download it, pass `conversation_id` and no `seq`. */
-  photo?: string;
-  members?: number;
-  latitude?: number;
-  longitude?: number;
-  /** When the place expires, in Unix milliseconds. Zero means never. */
-  until?: number;
-}
-
-/**
- * PlaceChanged is sent to a conversation's members when it is added to the map, moved or removed. It omits
- * the coordinates to keep them out of the event log; call Places.Get for them.
- */
-export type PlaceChanged = Record<string, never>;
-
-export interface ListPostsRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size, up to 50. Defaults to 20. */
-  limit?: number;
-  /** If set, returns only posts with a matching "hashtag" text entity. Case and a leading "#" are ignored. */
-  hashtag?: string;
-}
-
-export interface PostsOfPersonRequest {
-  user_id: string;
-  /** See ListPostsRequest for `cursor`, `limit` and `hashtag`. */
-  cursor?: string;
-  limit?: number;
-  hashtag?: string;
-}
-
-export interface GetPostRequest {
-  conversation_id: number;
-  seq?: number;
-}
-
-export interface GetPostResponse {
-  post?: PostItem;
-}
-
-export interface PostAudienceRequest {
-  conversation_id: number;
-}
-
-/** PostAudienceResponse lists the available audiences, widest first. */
-export interface PostAudienceResponse {
-  audiences?: AudienceItem[];
-}
-
-export interface AudienceItem {
-  kind?: ReadersKind;
-  /**
-   * The maximum number of other users who could currently read the post. For PUBLIC, it counts only
-   * members, although anyone can read the post.
-   */
-  at_most?: number;
-  /**
-   * Whether the post would also be published on the web, where search engines and visitors without an
-   * account can read it. Clients should warn the author.
-   */
-  on_web?: boolean;
-}
-
-/** ChangePostRequest changes only the fields that are set. */
-export interface ChangePostRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  /** The new audience. Narrowing it also deletes forwarded copies of a page's post. */
-  readers?: Readers;
-  comments_closed?: boolean;
-}
-
-export type ChangePostResponse = Record<string, never>;
-
-export interface ViewPostsRequest {
-  conversation_id: number;
-  /** Up to 20 post seqs. Posts that the caller cannot read are ignored. */
-  seqs?: number[];
-}
-
-export type ViewPostsResponse = Record<string, never>;
-
-/**
- * PostChanged is sent when a post's audience changes or its comments are turned on or off. Clients should
- * refetch the post, and delete their copy if it is no longer accessible.
- */
-export interface PostChanged {
-  /** The post's seq. */
-  seq?: number;
-}
-
 export interface SetStatusRequest {
   request_id?: string;
   /** A single line of text. An empty string clears the status. */
@@ -11284,50 +13497,6 @@ export type SetStatusResponse = Record<string, never>;
 
 /** StatusChanged is sent to a user's devices when their status changes. Call People.Get for the new value. */
 export type StatusChanged = Record<string, never>;
-
-export interface FetchPreviewRequest {
-  /** An HTTP or HTTPS URL of up to 2,048 bytes, without a user name or password. */
-  url?: string;
-}
-
-export interface FetchPreviewResponse {
-  /**
-   * Absent if the page is unreachable, is on a private network, or has neither a title nor an image. Its
-   * `url` is the requested URL, even after a redirect.
-   */
-  preview?: Link;
-}
-
-export interface SetPreviewRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** The seq of the message. */
-  seq?: number;
-  /** The result of Fetch. Omit it to remove the preview. */
-  preview?: Link;
-}
-
-export interface SetPreviewResponse {
-  /** The seq of the MessageEdited event, or 0 if nothing changed. */
-  seq?: number;
-}
-
-export type PreviewSettingsRequest = Record<string, never>;
-
-export interface PreviewSettingsResponse {
-  /** Whether the operator allows previews (`link_previews`). */
-  available?: boolean;
-  /** Whether previews are available, and the caller has not turned them off. */
-  enabled?: boolean;
-}
-
-export interface SetPreviewsEnabledRequest {
-  request_id?: string;
-  /** False turns previews off. They are on for a new user. */
-  enabled?: boolean;
-}
-
-export type SetPreviewsEnabledResponse = Record<string, never>;
 
 export type GetPrivacyRequest = Record<string, never>;
 
@@ -11458,95 +13627,6 @@ export interface PersonUnblocked {
   user_id?: string;
 }
 
-export type CredentialMethod =
-  | 'METHOD_UNSPECIFIED'
-  /** A code sent by email. */
-  | 'MAIL'
-  /** A code sent to a phone number, or a phone call. */
-  | 'PHONE'
-  | 'PASSWORD'
-  | 'PASSKEY'
-  /** An external account (OpenID Connect). */
-  | 'PROVIDER'
-  /** Approval from a device that is already signed in. */
-  | 'OTHER_DEVICE'
-  /** The two-step verification password, required after every method except a passkey. */
-  | 'SECOND_PASSWORD'
-  /** An email address that can reset two-step verification, but cannot be used to sign in. */
-  | 'RECOVERY_MAIL';
-
-export type SecurityEntryWhat =
-  | 'WHAT_UNSPECIFIED'
-  /** `detail` is the device. */
-  | 'SIGNED_IN'
-  /** `detail` is the device, or empty if all other devices were signed out. */
-  | 'SIGNED_OUT'
-  /** A refresh token was used twice, so its device was signed out. */
-  | 'TOKEN_REUSED'
-  | 'CREDENTIAL_ADDED'
-  | 'CREDENTIAL_REMOVED'
-  /** A reset was requested for two-step verification or a lost phone number. */
-  | 'RESET_ASKED'
-  | 'RESET_STOPPED'
-  /** `detail` is the previous username. */
-  | 'USERNAME_CHANGED'
-  /** A server key called the method in `detail` on the user's behalf during this hour. */
-  | 'APP_ACTED'
-  /** `detail` is the reason. */
-  | 'SUSPENDED'
-  | 'REINSTATED'
-  | 'CREDENTIAL_REPLACED'
-  /** An account recovery entered its waiting period. */
-  | 'RECLAIM_STARTED'
-  | 'RECLAIM_STOPPED'
-  | 'RECLAIMED'
-  /** The keys for end-to-end encryption were reset. */
-  | 'IDENTITY_REPLACED'
-  | 'AGE_CORRECTED'
-  /** A server key read the log of the user's assistant questions during this hour. */
-  | 'QUESTIONS_AUDITED'
-  /** `detail` is the method, such as "Privacy.Set". Repeated calls within a minute share an entry. */
-  | 'SETTING_CHANGED'
-  | 'REPORT_SENT';
-
-/** A Risk is a reason why a sign-in is unusual. */
-export type SecurityEntryRisk =
-  | 'RISK_UNSPECIFIED'
-  | 'NEW_DEVICE'
-  | 'NEW_NETWORK'
-  | 'AFTER_WRONG_TRIES'
-  | 'AFTER_LONG_ABSENCE'
-  | 'MANY_AT_ONCE'
-  /** The location is too far from an earlier sign-in to reach in the time between them. */
-  | 'IMPOSSIBLE_TRAVEL'
-  /** The IP address belongs to a hosting provider, a VPN or Tor. */
-  | 'DATA_CENTRE'
-  /** The carrier reports a recent SIM swap. */
-  | 'NEW_SIM_CARD';
-
-/**
- * A SecurityEntry is an entry in the security log, which lets users detect unauthorized access to their
- * account.
- */
-export interface SecurityEntry {
-  what?: SecurityEntryWhat;
-  /** Unix milliseconds. */
-  at?: number;
-  detail?: string;
-  method?: CredentialMethod;
-  /** The IP prefix of a sign-in, such as "203.0.113.0/24". */
-  network?: string;
-  risks?: SecurityEntryRisk[];
-  /** The name of the server key that performed the action, if any. */
-  server_key?: string;
-  /** The network's location, such as "Leeds, GB", if known. */
-  city?: string;
-  /** As reported by the app, such as "wifi", "cellular" or "ethernet". */
-  network_type?: string;
-  /** The mobile carrier, as reported by the app. */
-  carrier?: string;
-}
-
 /** ChangeProfileRequest changes only the fields that are set. */
 export interface ChangeProfileRequest {
   request_id?: string;
@@ -11603,2084 +13683,4 @@ export interface FindNameResponse {
  * with People.Get.
  */
 export type ProfileChanged = Record<string, never>;
-
-export type PushAddressProvider =
-  | 'PROVIDER_UNSPECIFIED'
-  | 'WEB_PUSH'
-  | 'FCM'
-  | 'APNS'
-  /** For other vendors. The token and notification are sent to the tenant's backend. */
-  | 'WEBHOOK';
-
-/** A PushAddress is the destination of a device's notifications. */
-export interface PushAddress {
-  provider?: PushAddressProvider;
-  /** Up to 2,048 bytes. For WEB_PUSH, the subscription's endpoint URL. */
-  token?: string;
-  /** For WEB_PUSH, the base64url `keys.p256dh` from PushSubscription.toJSON(). */
-  p256dh?: string;
-  /** For WEB_PUSH, the base64url `keys.auth` from PushSubscription.toJSON(). */
-  auth?: string;
-  /**
-   * For APNS, the app's PushKit token, in hexadecimal. If it is set, incoming calls arrive as VoIP pushes, which
-   * the app must report to CallKit. Otherwise, they arrive as alerts.
-   */
-  voip_token?: string;
-}
-
-export type GetPushRequest = Record<string, never>;
-
-export interface GetPushResponse {
-  /** The providers that Register accepts. */
-  providers?: PushAddressProvider[];
-  /** The applicationServerKey for PushManager.subscribe, in base64url. */
-  vapid_key?: string;
-  settings?: PushSettings;
-  /** The provider of the calling device's token. Unspecified if it has none. */
-  registered?: PushAddressProvider;
-}
-
-export interface RegisterPushRequest {
-  request_id?: string;
-  address?: PushAddress;
-}
-
-export type RegisterPushResponse = Record<string, never>;
-
-export interface UnregisterPushRequest {
-  request_id?: string;
-}
-
-export type UnregisterPushResponse = Record<string, never>;
-
-export interface SetPushSettingsRequest {
-  request_id?: string;
-  settings?: PushSettings;
-}
-
-export type SetPushSettingsResponse = Record<string, never>;
-
-export interface SetForegroundRequest {
-  foreground?: boolean;
-}
-
-export type SetForegroundResponse = Record<string, never>;
-
-export interface SetNotifyAllRequest {
-  request_id?: string;
-  conversation_id: number;
-  on?: boolean;
-}
-
-export type SetNotifyAllResponse = Record<string, never>;
-
-export interface GetNotifyAllRequest {
-  conversation_id: number;
-}
-
-export interface GetNotifyAllResponse {
-  on?: boolean;
-}
-
-/**
- * PushChanged is sent to the user's devices when the notification settings change or a push token is
- * deleted. Call Push.Get to get the new state.
- */
-export type PushChanged = Record<string, never>;
-
-/** PushRegistered is sent to the user's devices when one of them registers or renews a push token. */
-export interface PushRegistered {
-  device_id?: string;
-}
-
-/** PushDue wakes the server's push service when a notification is ready to send. Clients can ignore it. */
-export type PushDue = Record<string, never>;
-
-/** PushGivenUp is emitted when the server drops an undelivered notification. Clients can ignore it. */
-export type PushGivenUp = Record<string, never>;
-
-export type PushSettingsPreview =
-  /** Show the sender and the text. */
-  | 'PREVIEW_UNSPECIFIED'
-  /** Show the sender and "New message". */
-  | 'SENDER'
-  /** Show only "New message". */
-  | 'NOTHING';
-
-/**
- * PushSettings are a user's notification preferences. The zero values are the defaults. Message requests
- * and hidden chats are never pushed. In a chat where the user is discreet, notifications show neither
- * sender nor text.
- */
-export interface PushSettings {
-  /** Turns off everything except security alerts, which ignore all settings but `language`. */
-  off?: boolean;
-  /**
-   * The conversation types to mute. THREAD mutes comments on the user's posts and replies to the user's
-   * comments.
-   */
-  muted_types?: ConversationType[];
-  preview?: PushSettingsPreview;
-  /** If true, mentions in muted chats are not pushed either. */
-  mute_mentions?: boolean;
-  /**
-   * The start of quiet hours, in minutes after midnight (0 to 1,439). Notifications are suppressed until
-   * `quiet_until`, which may fall on the next day. Equal values disable quiet hours.
-   */
-  quiet_from?: number;
-  quiet_until?: number;
-  /** The IANA time zone for quiet hours, such as "Europe/Berlin". The default is UTC. */
-  time_zone?: string;
-  /** The language of phrases such as "New message": "en" (default), "ru" or "zh". */
-  language?: string;
-  /** The kinds of notices about people that are not pushed. */
-  muted_people?: PersonNoticeKind[];
-}
-
-/**
- * ReactRequest sets the caller's reactions to a message. The server normalizes each emoji to its
- * fully-qualified form (UTS #51), so variation selectors are ignored. Different skin tones are different
- * reactions.
- */
-export interface ReactRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** The seq of the message. Required. */
-  seq?: number;
-  /** The caller's complete set of reactions. An empty list removes them all. */
-  emoji?: string[];
-}
-
-export interface ReactResponse {
-  /** The seq at which the change took effect, or 0 if nothing changed. */
-  seq?: number;
-}
-
-export interface ListReactionsRequest {
-  conversation_id: number;
-  seqs?: number[];
-}
-
-/**
- * ListReactionsResponse contains the requested messages that are visible to the caller and have reactions.
- * It omits reactions that changed while the caller was not a member.
- */
-export interface ListReactionsResponse {
-  messages?: MessageReactions[];
-}
-
-export interface MessageReactions {
-  /** Seq of the message. */
-  seq?: number;
-  /** Ordered by each emoji's first use. */
-  counts?: ReactionCount[];
-  /** The caller's reactions. */
-  mine?: string[];
-}
-
-export interface ReactionCount {
-  emoji?: string;
-  count?: number;
-  /**
-   * Up to 3 users who reacted with this emoji. Empty for tribe posts and comments, or if the caller cannot
-   * see the members.
-   */
-  user_ids?: string[];
-}
-
-export interface ReactionActorsRequest {
-  conversation_id: number;
-  seq?: number;
-  /** Return only users who reacted with this emoji. Empty means any emoji. */
-  emoji?: string;
-  cursor?: string;
-  limit?: number;
-}
-
-export interface ReactionActorsResponse {
-  actors?: ReactionActor[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface ReactionActor {
-  user_id?: string;
-  emoji?: string[];
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-/**
- * Reacted is sent to a conversation's members when a message's reactions change. It omits the emoji, so
- * that removed reactions are not kept in the log. Get the counts from ReactionCountsChanged or List.
- */
-export interface Reacted {
-  /** Seq of the message. */
-  seq?: number;
-}
-
-/**
- * ReactionCountsChanged sends the new counts to connected members after a Reacted event, if every member
- * can see the message.
- */
-export interface ReactionCountsChanged {
-  /** Seq of the message. */
-  seq?: number;
-  counts?: ReactionCount[];
-}
-
-export interface SetReminderRequest {
-  request_id?: string;
-  conversation_id?: number;
-  seq?: number;
-  /** The due time in Unix milliseconds, at most 366 days ahead. A past time fires immediately. */
-  at?: number;
-}
-
-export type SetReminderResponse = Record<string, never>;
-
-export interface CancelReminderRequest {
-  request_id?: string;
-  conversation_id?: number;
-  seq?: number;
-}
-
-export type CancelReminderResponse = Record<string, never>;
-
-export type ListRemindersRequest = Record<string, never>;
-
-export interface ListRemindersResponse {
-  reminders?: ReminderItem[];
-}
-
-export interface ReminderItem {
-  conversation_id?: number;
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /** Whether the reminder has fired. */
-  due?: boolean;
-  /** Absent if the message was deleted, is no longer readable, or is in a hidden dialog. */
-  quote?: Quote;
-}
-
-/**
- * RemindersChanged is sent to a user's devices when a reminder is set or canceled. Call Reminders.List for
- * the new state.
- */
-export type RemindersChanged = Record<string, never>;
-
-/** ReminderDue is sent to a user's devices when a reminder is due. */
-export interface ReminderDue {
-  conversation_id?: number;
-  /** The seq of the message. */
-  seq?: number;
-}
-
-/**
- * SendReportRequest identifies the reported item. Set:
- * - `conversation_id` and `seq` for a message, post or comment, and also `item_id` for an album item
- * - only `conversation_id` for a group, channel, room, tribe or page
- * - `user_id` for a user, and optionally the `conversation_id` in which the caller sees them
- * - `conversation_id`, `seq` and `decrypted` for a message in an encrypted conversation
- * - `user_id` and `decrypted` for a message in a secret chat
- * - `conversation_id`, `user_id` and `room_message` for a message in a room
- */
-export interface SendReportRequest {
-  /** For a comment, the ID of its thread. */
-  conversation_id?: number;
-  request_id?: string;
-  /** An invite link token, if the caller sees only the link's preview. */
-  link?: string;
-  seq?: number;
-  user_id?: string;
-  reason?: CaseReason;
-  /** Optional details, up to 1,024 characters. */
-  text?: string;
-  item_id?: number;
-  /** Also copies up to five earlier messages or comments that the caller can read. */
-  include_earlier?: boolean;
-  /** Up to five earlier messages, oldest first, followed by the reported message. */
-  decrypted?: DecryptedMessage[];
-  room_message?: Content;
-  /**
-   * Screenshots or documents, as in OpenCaseRequest. Only staff see them, so a report with attachments always reaches
-   * staff.
-   */
-  attachments?: string[];
-}
-
-export type SendReportResponse = Record<string, never>;
-
-/**
- * A DecryptedMessage is an end-to-end encrypted message that a reporter discloses. It is marked as unverified
- * unless it matches the commitment that its author sent.
- */
-export interface DecryptedMessage {
-  /** The seq of the message, or of its last edit. Zero in a secret chat. */
-  seq?: number;
-  /** The 32-byte commitment key. Empty in a secret chat. */
-  key?: string;
-  /** The decrypted JSON payload, unchanged. At most 20 KiB. */
-  payload?: string;
-  /** In a secret chat: whether the reporter wrote this earlier message. */
-  own?: boolean;
-  /**
-   * The refs of its attachments, which the reporter has decrypted and uploaded. They are always unverified.
-   * A report can have up to 10.
-   */
-  uploads?: string[];
-}
-
-/**
- * ReportsChanged is sent to a tribe's moderators when a case enters, changes in or leaves their queue. Call
- * Cases.List to refresh.
- */
-export type ReportsChanged = Record<string, never>;
-
-/** RoomInfo contains the details of a room that all occupants can see. */
-export interface RoomInfo {
-  conversation_id?: number;
-  name?: string;
-  announcement?: string;
-  /** The maximum number of occupants. Admins and the owner can enter a full room. */
-  seats?: number;
-  /** If true, only the owner, admins and allowlisted users can send messages. */
-  muted_all?: boolean;
-  details?: ChatDetails;
-}
-
-/** CreateRoomRequest requires a request_id, from which the room's ID is derived. */
-export interface CreateRoomRequest {
-  request_id: string;
-  name?: string;
-  announcement?: string;
-  /** The maximum number of occupants, at least 2. Zero means the policy's limit. */
-  seats?: number;
-  details?: ChatDetails;
-}
-
-export interface CreateRoomResponse {
-  conversation_id?: number;
-}
-
-export interface GetRoomRequest {
-  conversation_id: number;
-}
-
-export interface GetRoomResponse {
-  room?: RoomInfo;
-  /** The current number of occupants. */
-  people?: number;
-  /** The caller's status. */
-  status?: RoomStatusKind;
-  /** When the caller's mute expires, in Unix milliseconds. Zero if there is no timed mute. */
-  until?: number;
-  /** The role offered to the caller, if any. */
-  offered?: RoomStatusKind;
-  /** Set only for the tenant. */
-  owner_id?: string;
-  /** Unix milliseconds. Set only for the tenant. */
-  created_at?: number;
-}
-
-/** ChangeRoomRequest changes only the fields that are set. */
-export interface ChangeRoomRequest {
-  conversation_id: number;
-  request_id?: string;
-  name?: string;
-  announcement?: string;
-  /** As in CreateRoomRequest. Lowering it does not remove occupants. */
-  seats?: number;
-  muted_all?: boolean;
-  details?: ChatDetails;
-}
-
-export type ChangeRoomResponse = Record<string, never>;
-
-export interface DissolveRoomRequest {
-  conversation_id: number;
-  request_id?: string;
-}
-
-export type DissolveRoomResponse = Record<string, never>;
-
-export interface OwnRoomsRequest {
-  /** The cursor from the previous page. Empty for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is 20. */
-  limit?: number;
-}
-
-export interface OwnRoomsResponse {
-  rooms?: GetRoomResponse[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-/** When a room is busy or a connection is slow, low-priority messages are rejected or dropped first. */
-export type SendToRoomRequestPriority =
-  /** Normal. */
-  | 'PRIORITY_UNSPECIFIED'
-  | 'LOW'
-  /** Only for admins and server keys. */
-  | 'HIGH';
-
-export interface SendToRoomRequest {
-  conversation_id: number;
-  content?: Content;
-  priority?: SendToRoomRequestPriority;
-}
-
-export type SendToRoomResponse = Record<string, never>;
-
-export interface RoomPeopleRequest {
-  conversation_id: number;
-  /** The cursor from the previous page. Empty for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is 100. */
-  limit?: number;
-}
-
-export interface RoomPeopleResponse {
-  /** Statuses other than ADMIN and OWNER are visible only to admins and the owner. */
-  people?: RoomStatus[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-  /** The total number of occupants, including hidden ones. */
-  count?: number;
-}
-
-export interface SetRoomStatusRequest {
-  conversation_id: number;
-  request_id?: string;
-  user_id?: string;
-  /** KIND_UNSPECIFIED clears the status. */
-  kind?: RoomStatusKind;
-  /** For MUTED, the duration, up to 366 days. Zero mutes indefinitely. */
-  seconds?: number;
-  /** For MUTED, the exact end in Unix milliseconds, instead of `seconds`. Only the tenant can set it. */
-  until?: number;
-}
-
-export type SetRoomStatusResponse = Record<string, never>;
-
-export interface AnswerRoomOfferRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** The offered role to accept it, or KIND_UNSPECIFIED to decline. */
-  accept?: RoomStatusKind;
-}
-
-export type AnswerRoomOfferResponse = Record<string, never>;
-
-export interface RoomStatusesRequest {
-  conversation_id: number;
-  /** The cursor from the previous page. Empty for the first page. */
-  cursor?: string;
-  /** The page size. Defaults to the policy's maximum. */
-  limit?: number;
-}
-
-export interface RoomStatusesResponse {
-  people?: RoomStatus[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface SetRoomAttributeRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** 1 to 128 characters, without control characters. */
-  key?: string;
-  /** Up to 4,096 characters. An empty value deletes the attribute. */
-  value?: string;
-}
-
-export type SetRoomAttributeResponse = Record<string, never>;
-
-export interface RoomAttributesRequest {
-  conversation_id: number;
-  /** The cursor from the previous page. Empty for the first page. */
-  cursor?: string;
-}
-
-export interface RoomAttributesResponse {
-  attributes?: RoomAttribute[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-/** RoomMessage delivers a message to a room's current occupants. It cannot be retrieved later. */
-export interface RoomMessage {
-  /** The sender. Empty if the app's backend sent the message. */
-  user_id?: string;
-  content?: Content;
-  priority?: SendToRoomRequestPriority;
-  /** The sender's role, if they are an admin or the owner. */
-  role?: Role;
-}
-
-/**
- * RoomOccupancy is sent to a room's occupants when users enter or leave, at most once per second. It
- * contains only counts; call Rooms.People for the list.
- */
-export interface RoomOccupancy {
-  /** The current number of occupants. */
-  people?: number;
-  /** The number of users who entered since the previous RoomOccupancy. */
-  came?: number;
-  /** The number of users who left since the previous RoomOccupancy. */
-  went?: number;
-}
-
-/** RoomChanged is sent to a room's occupants when its details change. */
-export interface RoomChanged {
-  room?: RoomInfo;
-}
-
-/**
- * RoomAttributeSet is sent to a room's occupants when an attribute changes. An empty value means that it
- * was deleted.
- */
-export interface RoomAttributeSet {
-  key?: string;
-  value?: string;
-}
-
-/** RoomStatusChanged is sent to an occupant when their own status changes or they are offered a role. */
-export interface RoomStatusChanged {
-  kind?: RoomStatusKind;
-  /** As in RoomStatus. */
-  until?: number;
-  offered?: RoomStatusKind;
-}
-
-export type RoomStatusKind =
-  | 'KIND_UNSPECIFIED'
-  | 'BANNED'
-  | 'MUTED'
-  /** Allowlisted: can send messages even if `muted_all` is set. */
-  | 'ALLOWED'
-  | 'ADMIN'
-  | 'OWNER';
-
-/**
- * A RoomStatus is a user's role or restriction in a room. It persists after the user leaves. Each user has
- * at most one.
- */
-export interface RoomStatus {
-  user_id?: string;
-  kind?: RoomStatusKind;
-  /** For MUTED, when the mute expires, in Unix milliseconds. Zero means never. */
-  until?: number;
-  /** Unix milliseconds. */
-  since?: number;
-  /** ADMIN or OWNER, if the user has a pending offer of that role. */
-  offered?: RoomStatusKind;
-}
-
-/** A RoomAttribute is an app-defined key-value pair on a room. */
-export interface RoomAttribute {
-  key?: string;
-  value?: string;
-}
-
-export interface ListSanctionsRequest {
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-}
-
-export interface ListSanctionsResponse {
-  sanctions?: Sanction[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface AppealSanctionRequest {
-  sanction_id: number;
-  request_id?: string;
-  /** Why the decision is wrong, in up to 4,096 characters. */
-  text?: string;
-  /** Screenshots or documents, as in OpenCaseRequest. Only staff see them, so staff decide an appeal with attachments. */
-  attachments?: string[];
-}
-
-export interface AppealSanctionResponse {
-  case_id?: number;
-  /** The deadline for the decision, in Unix milliseconds. */
-  due_at?: number;
-}
-
-export interface SanctionHistoryRequest {
-  case_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-}
-
-export interface LiftSanctionRequest {
-  case_id: number;
-  request_id?: string;
-  sanction_id?: number;
-  /** The reason, which is added to the case as a note for staff. */
-  text?: string;
-}
-
-export type LiftSanctionResponse = Record<string, never>;
-
-/** SanctionImposed is sent to a user who receives a sanction. It omits the statement. */
-export interface SanctionImposed {
-  sanction?: Sanction;
-}
-
-/** SanctionLifted is sent to a user when a sanction is undone, but not when it expires. It omits the statement. */
-export interface SanctionLifted {
-  sanction?: Sanction;
-}
-
-/**
- * AccountLimitChanged is sent to a user when their first active LIMITED sanction starts, and when the last
- * one ends.
- */
-export interface AccountLimitChanged {
-  limited?: boolean;
-}
-
-export interface OpenSavedMessagesRequest {
-  request_id?: string;
-}
-
-export interface OpenSavedMessagesResponse {
-  /** The same for every call and device. */
-  conversation_id?: number;
-}
-
-export type SearchFilterKind =
-  /** Any kind of message. */
-  | 'KIND_UNSPECIFIED'
-  /** Includes albums and posts that contain an image. */
-  | 'IMAGE'
-  /** Includes albums and posts that contain a video. */
-  | 'VIDEO'
-  | 'VOICE'
-  | 'FILE'
-  /** Includes text messages that contain a link. */
-  | 'LINK'
-  | 'LOCATION';
-
-/**
- * SearchFilter selects the messages that match all of its fields. At least one of `words`, `from` and
- * `kind` is required.
- */
-export interface SearchFilter {
-  /**
-   * The query: up to 16 words and 256 characters. It is matched against message text, captions, file names
-   * and link titles, ignoring case and accents.
-   *
-   * English and Russian words also match their inflected forms, and words of 3 or more letters match as
-   * prefixes. Chinese, Japanese, Korean and Thai text matches anywhere in a sentence. Use "quotation
-   * marks" for an exact phrase. If nothing matches, the search is retried allowing one typo, after the
-   * first letter, in each word of 4 or more letters.
-   */
-  words?: string;
-  /** The author's user ID. */
-  from?: string;
-  /** Matches messages sent at or after this time, in Unix milliseconds. */
-  since?: number;
-  /** Matches messages sent before this time, in Unix milliseconds. Zero means no limit. */
-  before?: number;
-  kind?: SearchFilterKind;
-  /** If true, searches only the posts of tribes and pages. */
-  without_comments?: boolean;
-}
-
-export interface SearchMessagesRequest {
-  filter?: SearchFilter;
-  /** The cursor from the previous page of the same `filter`. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. Default 20, maximum 50. */
-  limit?: number;
-}
-
-export interface SearchWithinRequest {
-  conversation_id: number;
-  filter?: SearchFilter;
-  /** The cursor from the previous page of the same `filter`. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. Default 20, maximum 50. */
-  limit?: number;
-}
-
-export interface SearchMessagesResponse {
-  found?: FoundMessage[];
-  /**
-   * The cursor for the next page. In a very long history, a page can be short or empty, so keep paging
-   * until the cursor is empty.
-   */
-  cursor?: string;
-  /** Whether the results are approximate matches, because nothing matched exactly. */
-  fuzzy?: boolean;
-  /**
-   * The approximate number of messages that were skipped because they are not indexed yet. If nonzero,
-   * retry later for complete results.
-   */
-  unindexed?: number;
-  /** Whether comments on older posts were skipped. Use Search.Within to search them. */
-  older_comments?: boolean;
-}
-
-/**
- * A FoundMessage is a search result with an excerpt. To load the full message, call Messages.History with
- * `around`. If `comment` is set, `conversation_id` and `seq` identify the post, and the other fields
- * describe the comment.
- */
-export interface FoundMessage {
-  conversation_id?: number;
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /** The author's user ID. Empty if the message has no author. */
-  by?: string;
-  kind?: SearchFilterKind;
-  /** Up to 160 characters around the first match, with "…" marking truncation. */
-  excerpt?: string;
-  /** Up to 16 ranges of `excerpt` to highlight. */
-  words?: FoundWord[];
-  /** Whether `by` forwarded the message rather than wrote it. */
-  forwarded?: boolean;
-  /** Whether a model wrote the message. Clients must label such messages. */
-  generated?: boolean;
-  /** The comment's seq in its thread. Zero if the result is not a comment. */
-  comment?: number;
-  /** For a comment, the ID of its thread. */
-  thread_id?: number;
-  /** For a comment, the time of its post in Unix milliseconds, which determines the sort order. */
-  post_at?: number;
-}
-
-/** A FoundWord is a matching range in an excerpt, measured in UTF-16 code units like TextEntity. */
-export interface FoundWord {
-  offset?: number;
-  length?: number;
-}
-
-export interface SearchNamesRequest {
-  /** Each word must be a prefix of the username or of a word in the name. If nothing matches, one typo is allowed. */
-  words?: string;
-  /** The cursor from the previous page. Omit it for the first page. */
-  cursor?: string;
-}
-
-export interface SearchNamesResponse {
-  people?: PersonItem[];
-  conversations?: FoundConversation[];
-  /** Empty on the last page. Each page scans up to 1,000 names and may have no matches. */
-  cursor?: string;
-}
-
-export interface FoundConversation {
-  conversation_id?: number;
-  type?: ConversationType;
-  name?: string;
-  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
-  photo?: string;
-  members?: number;
-}
-
-export interface SearchMembersRequest {
-  conversation_id?: number;
-  /** Each word must be a prefix of the username or of a word in the name. */
-  words?: string;
-  cursor?: string;
-}
-
-export interface SearchMembersResponse {
-  people?: PersonItem[];
-  /** Empty on the last page. Each page scans up to 1,000 names and may have no matches. */
-  cursor?: string;
-}
-
-export type FrequentRequest = Record<string, never>;
-
-export interface FrequentResponse {
-  /** Up to 30 direct chats, most frequent first. */
-  people?: FrequentDialog[];
-  /** Up to 30 groups, channels and tribes, most frequent first. */
-  groups?: FrequentDialog[];
-  /** Whether the caller has turned the list off with SetFrequent. */
-  off?: boolean;
-}
-
-export interface FrequentDialog {
-  conversation_id?: number;
-  /** For a direct chat, the other user's ID. */
-  peer?: string;
-}
-
-export interface SetFrequentRequest {
-  request_id?: string;
-  on?: boolean;
-}
-
-export type SetFrequentResponse = Record<string, never>;
-
-export interface ForgetFrequentRequest {
-  request_id?: string;
-  conversation_id?: number;
-}
-
-export type ForgetFrequentResponse = Record<string, never>;
-
-/** An Installation identifies the app installation that is signing in. */
-export interface Installation {
-  /** Optional if only one tenant has built-in sign-in, or if the host matches its `sign_in.url`. */
-  tenant?: string;
-  /**
-   * 22 to 128 random characters that the app generates once and keeps private. The device ID is derived
-   * from this secret, and challenges and refresh tokens are bound to it.
-   */
-  secret?: string;
-  model?: string;
-  os?: string;
-  app?: string;
-  /**
-   * The device's connection, such as "wifi", "cellular" or "ethernet", for the user's sign-in history. It is
-   * stored only if the tenant has `record_network_type`.
-   */
-  network_type?: string;
-  /** The mobile carrier's name. It is stored only if the tenant has `record_carrier`. */
-  carrier?: string;
-}
-
-/** A Proof is the answer to a challenge, or a password. */
-export interface Proof {
-  /** Empty if the answer is a password. */
-  challenge?: string;
-  /**
-   * The verification code, the PublicKeyCredential as JSON, the provider's redirect URL, or the password.
-   * Empty for a QR code sign-in.
-   */
-  answer?: string;
-  /** For a password sign-in, the username, email address or phone number. */
-  name?: string;
-}
-
-export interface Tokens {
-  user_id?: string;
-  access_token?: string;
-  /** The access token's lifetime, in seconds. */
-  expires_in?: number;
-  /** Empty if the refresh token was set as a cookie. */
-  refresh_token?: string;
-}
-
-export interface SignInMethodsRequest {
-  tenant?: string;
-}
-
-export interface SignInMethodsResponse {
-  mail?: boolean;
-  sms?: boolean;
-  call?: boolean;
-  passkeys?: boolean;
-  /** True if users can sign up with only a username and password. */
-  password_sign_up?: boolean;
-  providers?: ProviderItem[];
-  /** The web client's URL, which is the origin for passkeys and provider redirects. */
-  url?: string;
-  /** On a development server: the path of the page that shows the codes. */
-  codes?: string;
-}
-
-export interface ProviderItem {
-  provider?: string;
-  title?: string;
-}
-
-export interface SendCodeRequest {
-  installation?: Installation;
-  /** An email address, or a phone number with a plus sign, as the user typed it. */
-  to?: string;
-  /** Places a call instead of sending an SMS. The code is the last 6 digits of the caller ID. */
-  call?: boolean;
-  /** The language of the message: "en" (the default), "ru" or "zh". */
-  language?: string;
-  /**
-   * The ticket from SecondFactor, when sending a code to the recovery email. It gives the request a
-   * separate attempt limit that strangers cannot exhaust.
-   */
-  ticket?: string;
-  /**
-   * The ALTCHA payload for the previous response's proof_of_work: the JSON {"challenge": …, "solution": …}
-   * in base64. It is valid once, for five minutes, with the same installation and recipient.
-   */
-  proof_of_work?: string;
-}
-
-export interface SendCodeResponse {
-  challenge?: string;
-  /** The challenge's lifetime, in seconds. */
-  expires_in?: number;
-  /** Seconds until this device can request another code. */
-  retry_in?: number;
-  /** For a call, the prefix of the calling number. */
-  caller?: string;
-  /**
-   * True if the recipient's daily limit of short codes is reached, so the code has 16 digits. A long code
-   * is never delivered by call, and may have been sent up to 6 hours ago.
-   */
-  long_code?: boolean;
-  /**
-   * An ALTCHA v2 challenge as JSON. If it is set, no code was sent and the other fields are empty.
-   * Solve it, and repeat the request with proof_of_work.
-   */
-  proof_of_work?: string;
-  /** The general budget for codes is exhausted, so a recipient without an account gets no code. */
-  existing_accounts_only?: boolean;
-}
-
-export interface UsePasskeyRequest {
-  installation?: Installation;
-}
-
-export interface UsePasskeyResponse {
-  challenge?: string;
-  /** PublicKeyCredentialRequestOptionsJSON. */
-  options?: string;
-}
-
-export interface UseProviderRequest {
-  installation?: Installation;
-  provider?: string;
-  /** One of the provider's `return_urls`. Defaults to the web client. */
-  return_to?: string;
-}
-
-export interface UseProviderResponse {
-  challenge?: string;
-  url?: string;
-}
-
-export interface UseLinkRequest {
-  installation?: Installation;
-}
-
-export interface UseLinkResponse {
-  challenge?: string;
-}
-
-export interface FinishSignInRequest {
-  installation?: Installation;
-  proof?: Proof;
-  /**
-   * The ticket from SecondFactor. When it is set, `proof` must be the second password, a passkey, or a
-   * code sent to the recovery email.
-   */
-  ticket?: string;
-  /**
-   * Creates a new account. Required to sign up with a username and password, or with a phone number that
-   * belongs to a dormant account.
-   */
-  sign_up?: boolean;
-  /** For browsers: returns the refresh token in an HttpOnly cookie. */
-  cookie?: boolean;
-  request_id?: string;
-  /**
-   * Recovers a compromised account. The proof must be for the recovery credential (see Credentials), which
-   * is restored if it was recently removed. Recovery signs out all other devices, removes all other
-   * sign-in methods, and cancels scheduled messages and any pending account deletion.
-   *
-   * A second password older than `account_reclaim_window` is still required, and is kept. If this device
-   * is not yet trusted, recovery completes after a delay; see `reclaim` in Credentials.List.
-   */
-  reclaim?: boolean;
-  /** Ignores the accounts from which this credential was recently removed. */
-  ignore_former?: boolean;
-  /** With `reclaim` in a signed-in app, the current user. A proof for any other account is rejected. */
-  user_id?: string;
-  /**
-   * With `reclaim`, selects one of FormerOffer.accounts by its `added_at`. If neither this nor `user_id`
-   * is set, the account that added the credential first is recovered.
-   */
-  added_at?: number;
-}
-
-export interface FinishSignInResponse {
-  // At most one of the next 4 fields is set.
-  tokens?: Tokens;
-  second_factor?: SecondFactor;
-  /** The sign-in is not approved yet. Display this link as a QR code; it is valid for 30 seconds. */
-  link?: string;
-  /**
-   * The credential was recently removed from an account, and can still recover it. Repeat the call with
-   * `reclaim` or `ignore_former`.
-   */
-  former?: FormerOffer;
-  /** True if this call created the account. */
-  created?: boolean;
-  /**
-   * True if the phone number's account has been unused for `number_trusted_for`. The number may have been
-   * reassigned, so it is not enough to sign in. Use another method, or repeat the call with `sign_up` to
-   * create a new account.
-   */
-  dormant?: boolean;
-}
-
-export interface FormerOfferAccount {
-  /** When the credential was first added to the account, in Unix milliseconds. */
-  added_at?: number;
-  left_at?: number;
-}
-
-export interface FormerOffer {
-  /** The recoverable accounts, sorted by `added_at`. Later ones may be an attacker's. */
-  accounts?: FormerOfferAccount[];
-  /**
-   * True if another account now has the credential. `ignore_former` signs in to that account, and
-   * `reclaim` removes the credential from it.
-   */
-  other_account?: boolean;
-}
-
-export interface SecondFactor {
-  ticket?: string;
-  hint?: string;
-  /** The masked recovery email, if there is one. */
-  recovery?: string;
-  /** True if the account has a passkey, which can be used instead. */
-  passkey?: boolean;
-  /** As in ResetSignInResponse. */
-  reset_at?: number;
-  /** True if the second password is so new that repeating the call with `reclaim` removes it. */
-  reclaim?: boolean;
-}
-
-export interface ResetSignInRequest {
-  installation?: Installation;
-  ticket?: string;
-}
-
-export interface ResetSignInResponse {
-  /** When the reset takes effect, in Unix milliseconds. */
-  reset_at?: number;
-  /**
-   * True if the caller proved only a phone number, which is not enough to unlock the account. At
-   * `reset_at`, the number is instead released for use in a new account.
-   */
-  number_only?: boolean;
-}
-
-export interface RefreshRequest {
-  installation?: Installation;
-  request_id?: string;
-  refresh_token?: string;
-  /** If `refresh_token` is empty, selects which user's cookie to use. */
-  user_id?: string;
-}
-
-export interface RefreshResponse {
-  tokens?: Tokens;
-}
-
-export type ListCredentialsRequest = Record<string, never>;
-
-export interface ListCredentialsResponse {
-  credentials?: CredentialItem[];
-  /** True if this device has authenticated recently, so it does not need to call Confirm. */
-  confirmed?: boolean;
-  /**
-   * If this device is restricted after an unusual sign-in, when it becomes trusted, in Unix milliseconds;
-   * otherwise zero. Another device can lift the restriction earlier with Recognize.
-   */
-  trusted_at?: number;
-  /** As in ResetSignInResponse. Zero if no reset is pending. */
-  reset_at?: number;
-  /** Sign-ins on other devices that the user should review with Recognize. */
-  unusual?: UnusualSignIn[];
-  /** True if this device recently verified the current phone number, so it can change it. */
-  number_confirmed?: boolean;
-  /** A pending phone number change. Its `added_at` is when it takes effect. */
-  new_number?: CredentialItem;
-  former?: FormerCredentialItem;
-  /** The recovery credential. If `former` is set, it may be missing from `credentials`. */
-  anchor?: CredentialItem;
-  reclaim?: ReclaimItem;
-}
-
-/**
- * A FormerCredentialItem describes a recent change that account recovery can still undo: the recovery
- * credential was replaced or removed, or two-step verification was turned on.
- */
-export interface FormerCredentialItem {
-  /** When the change was made, in Unix milliseconds. */
-  left_at?: number;
-  /** The deadline for undoing the change, in Unix milliseconds. */
-  until?: number;
-  /**
-   * If true, ask the user whether they made the change. On the device that made it, this becomes true only
-   * after `new_device_reminder`.
-   */
-  warn?: boolean;
-  /**
-   * True if the change was turning on two-step verification. The account still has its recovery
-   * credential.
-   */
-  second_password?: boolean;
-}
-
-/**
- * A ReclaimItem describes a pending account recovery. Until it completes, credential changes, data exports
- * and account deletion are blocked. Show a warning on every device except the one that requested it.
- */
-export interface ReclaimItem {
-  /** Unix milliseconds. */
-  at?: number;
-  /** True if this device requested the recovery, and will stay signed in. */
-  here?: boolean;
-}
-
-export interface CredentialItem {
-  id?: number;
-  method?: CredentialMethod;
-  label?: string;
-  /** Unix milliseconds. */
-  added_at?: number;
-}
-
-export interface UnusualSignIn {
-  device_id?: string;
-  entry?: SecurityEntry;
-  /**
-   * True if this is a follow-up check a few hours after the sign-in. The user is asked again because the
-   * first approval may have come from someone holding their unlocked phone.
-   */
-  reminder?: boolean;
-}
-
-export interface ConfirmIdentityRequest {
-  proof?: Proof;
-  /** The installation that requested the challenge from SignIn. */
-  installation?: Installation;
-  /**
-   * True if the proof is a code sent to the current phone number, in order to change that number. It does
-   * not count as a second factor.
-   */
-  number?: boolean;
-}
-
-export type ConfirmIdentityResponse = Record<string, never>;
-
-export interface AddCredentialRequest {
-  proof?: Proof;
-  /** Adds the email address as the recovery email for the second password. */
-  recovery?: boolean;
-  /** A display name for a passkey, at most 64 characters. */
-  label?: string;
-  /** For server keys only: an email address or phone number that the app has verified. Replaces `proof`. */
-  verified?: string;
-  /** The installation that requested the challenge from SignIn. */
-  installation?: Installation;
-  /**
-   * True if the user cannot receive a code at their old phone number. The change is then delayed by
-   * `new_number_delay`, and all devices are notified so that they can cancel it. If the old number is the
-   * only credential, Confirm is not required.
-   */
-  number_lost?: boolean;
-}
-
-export type AddCredentialResponse = Record<string, never>;
-
-export interface NewPasskeyRequest {
-  /** The account name that the passkey manager displays. It is not stored on the server. */
-  name?: string;
-}
-
-export interface NewPasskeyResponse {
-  challenge?: string;
-  /** PublicKeyCredentialCreationOptionsJSON. */
-  options?: string;
-}
-
-export interface SetPasswordRequest {
-  password?: string;
-  /** Sets the second password, for two-step verification. */
-  second?: boolean;
-  /** A hint for the second password, at most 64 characters. */
-  hint?: string;
-}
-
-export type SetPasswordResponse = Record<string, never>;
-
-export interface RemoveCredentialRequest {
-  request_id?: string;
-  id?: number;
-}
-
-export type RemoveCredentialResponse = Record<string, never>;
-
-export interface ShowLinkRequest {
-  link?: string;
-}
-
-export interface ShowLinkResponse {
-  challenge?: string;
-  /** The new device's self-reported model and operating system. */
-  device?: string;
-  network?: string;
-  /** True if the new device is on the same network as the caller. */
-  nearby?: boolean;
-  /** The new device's city, based on its IP address. Empty if unknown. */
-  city?: string;
-}
-
-export interface RecognizeDeviceRequest {
-  request_id?: string;
-  device_id?: string;
-  /**
-   * True if the user does not recognize the sign-in. The device is signed out, along with any newer
-   * unrecognized devices. The credentials that those devices added are removed, except for:
-   * - the second password, the recovery credential and the last sign-in method;
-   * - credentials added by a device that was previously recognized or linked by QR code.
-   */
-  stranger?: boolean;
-}
-
-export type RecognizeDeviceResponse = Record<string, never>;
-
-export interface SetResetRequest {
-  request_id?: string;
-  /** True starts the reset, and false cancels it. */
-  wanted?: boolean;
-}
-
-export type SetResetResponse = Record<string, never>;
-
-export interface StopNewNumberRequest {
-  request_id?: string;
-}
-
-export type StopNewNumberResponse = Record<string, never>;
-
-export interface StopReclaimRequest {
-  proof?: Proof;
-  /** The installation that requested the challenge from SignIn. */
-  installation?: Installation;
-}
-
-export type StopReclaimResponse = Record<string, never>;
-
-export interface FindUserByAddressRequest {
-  /** An email address, or a phone number with its country code. */
-  address?: string;
-}
-
-export interface FindUserByAddressResponse {
-  /** Empty if no user signs in with the address. */
-  user_id?: string;
-}
-
-export interface SecurityLogRequest {
-  cursor?: string;
-  limit?: number;
-}
-
-export interface SecurityLogResponse {
-  entries?: SecurityEntry[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-/**
- * CredentialsChanged is sent to a user's devices when their credentials or security warnings change.
- * Refetch them with Credentials.List.
- */
-export interface CredentialsChanged {
-  /** The entry that was added to the security log, if any. */
-  what?: SecurityEntryWhat;
-}
-
-/** SignedIn is sent to a user's devices when a device signs in to the account. */
-export interface SignedIn {
-  device_id?: string;
-  model?: string;
-  os?: string;
-  app?: string;
-}
-
-/** A Reason is a targeting rule that applied, for "Why this ad". */
-export type SponsoredMessageReason =
-  | 'REASON_UNSPECIFIED'
-  | 'CHANNEL_TOPIC'
-  | 'CHANNEL_LANGUAGE'
-  /** The country or city of the caller's IP address. */
-  | 'LOCATION'
-  /** The topics of the caller's large public channels. */
-  | 'INTEREST'
-  /** The advertiser's list of phone number hashes. */
-  | 'AUDIENCE';
-
-/** A SponsoredMessage is an ad. Label it as sponsored, and render its text without formatting. */
-export interface SponsoredMessage {
-  campaign_id?: number;
-  advertiser?: string;
-  text?: string;
-  url?: string;
-  reasons?: SponsoredMessageReason[];
-  /** When the campaign ends, in Unix milliseconds. */
-  ends_at?: number;
-}
-
-export interface GetSponsoredRequest {
-  conversation_id?: number;
-}
-
-export interface GetSponsoredResponse {
-  message?: SponsoredMessage;
-}
-
-export type RecordSponsoredRequestAction =
-  | 'ACTION_UNSPECIFIED'
-  | 'VIEW'
-  | 'CLICK'
-  | 'HIDE'
-  /** Also hides the ad. */
-  | 'REPORT';
-
-export interface RecordSponsoredRequest {
-  conversation_id?: number;
-  campaign_id?: number;
-  action?: RecordSponsoredRequestAction;
-}
-
-export type RecordSponsoredResponse = Record<string, never>;
-
-export interface GetChannelTopicRequest {
-  conversation_id: number;
-}
-
-export interface GetChannelTopicResponse {
-  topic?: ChannelTopicTopic;
-  language?: string;
-  /** The size from which a public channel has ads. Zero if the tenant shows none. */
-  min_subscribers?: number;
-}
-
-export interface SetChannelTopicRequest {
-  conversation_id: number;
-  request_id?: string;
-  topic?: ChannelTopicTopic;
-  /** An ISO 639-1 code, such as "en". Optional. */
-  language?: string;
-}
-
-export type SetChannelTopicResponse = Record<string, never>;
-
-export type ChannelTopicTopic =
-  | 'TOPIC_UNSPECIFIED'
-  | 'NEWS'
-  | 'POLITICS'
-  | 'FINANCE'
-  | 'TECHNOLOGY'
-  | 'EDUCATION'
-  | 'ENTERTAINMENT'
-  | 'HUMOR'
-  | 'GAMES'
-  | 'SPORTS'
-  | 'TRAVEL'
-  | 'FOOD'
-  | 'SHOPPING';
-
-/** A StickerPack is a named, ordered set of stickers. */
-export interface StickerPack {
-  /** An unguessable ID, or "builtin" for the pack that every user has. */
-  pack_id?: string;
-  /** The name that its creator chose. */
-  title?: string;
-  /** In display order. Stickers.List returns only the first one. */
-  stickers?: Sticker[];
-  /** The number of stickers in the whole pack. */
-  sticker_count?: number;
-  /** Whether the caller created the pack. */
-  mine?: boolean;
-}
-
-/** A StickerSource defines one sticker of a pack. */
-export interface StickerSource {
-  /**
-   * An image that the caller has uploaded, of at most 512 × 512 pixels and 1 MiB. An upload can be in only
-   * one pack.
-   */
-  ref?: string;
-  /** Optional. It represents the sticker where the image is not shown. */
-  emoji?: string;
-}
-
-export type ListStickersRequest = Record<string, never>;
-
-export interface ListStickersResponse {
-  /** The most recently installed pack is first, and the built-in pack is last. */
-  packs?: StickerPack[];
-  /** Up to 20 stickers, most recently sent first. */
-  recent?: Sticker[];
-}
-
-export interface GetStickerPackRequest {
-  /** From Stickers.List, a shared link, or the `pack` field of a received sticker. */
-  pack_id?: string;
-}
-
-export interface GetStickerPackResponse {
-  /** The pack with all of its stickers. */
-  pack?: StickerPack;
-  /** Whether the pack is in the caller's list. */
-  installed?: boolean;
-}
-
-export interface CreateStickerPackRequest {
-  request_id?: string;
-  /** 1 to 64 characters. */
-  title?: string;
-  /** Up to 120 stickers, in display order. */
-  stickers?: StickerSource[];
-}
-
-export interface CreateStickerPackResponse {
-  /** Share this ID to let other users install the pack. */
-  pack_id?: string;
-}
-
-export interface UpdateStickerPackRequest {
-  request_id?: string;
-  /** A pack that the caller created. */
-  pack_id?: string;
-  /** 1 to 64 characters. */
-  title?: string;
-  /** Up to 120 stickers, in display order. Omitted stickers are removed. */
-  stickers?: StickerSource[];
-}
-
-export type UpdateStickerPackResponse = Record<string, never>;
-
-export interface DeleteStickerPackRequest {
-  request_id?: string;
-  /** A pack that the caller created. */
-  pack_id?: string;
-}
-
-export type DeleteStickerPackResponse = Record<string, never>;
-
-export interface InstallStickerPackRequest {
-  request_id?: string;
-  /** From a shared link, or the `pack` field of a received sticker. */
-  pack_id?: string;
-}
-
-export type InstallStickerPackResponse = Record<string, never>;
-
-export interface UninstallStickerPackRequest {
-  request_id?: string;
-  /** The call succeeds even if this pack is not installed. */
-  pack_id?: string;
-}
-
-export type UninstallStickerPackResponse = Record<string, never>;
-
-export interface ClearRecentStickersRequest {
-  request_id?: string;
-}
-
-export type ClearRecentStickersResponse = Record<string, never>;
-
-export interface TakeDownStickerPackRequest {
-  request_id?: string;
-  /** From a shared link, or the `pack` field of a reported sticker. */
-  pack_id?: string;
-}
-
-export type TakeDownStickerPackResponse = Record<string, never>;
-
-/**
- * StickersChanged is sent to a user's devices when their own packs, their list of installed packs or their
- * recent stickers change. Call Stickers.List for the new state. Changes to other users' packs cause no event.
- */
-export type StickersChanged = Record<string, never>;
-
-export interface GetTermsRequest {
-  /** A language tag, such as "ru" or "zh-CN". Falls back to another language if unavailable. */
-  language?: string;
-  /** Zero means the current version. */
-  version?: number;
-}
-
-export interface GetTermsResponse {
-  /** Zero if this server has no terms. */
-  version?: number;
-  /** This version's effective date, in Unix milliseconds. It may be in the future. */
-  from?: number;
-  /** True if the caller must accept the current version to continue. */
-  required?: boolean;
-  language?: string;
-  /**
-   * Markdown with headings (#), lists (-), bold text (**) and links. Paragraphs are separated by
-   * empty lines.
-   */
-  text?: string;
-  /** The latest version that the caller has accepted, or zero. */
-  accepted?: number;
-  /**
-   * The paragraphs that differ from the accepted version, in order. Empty if the caller has not accepted
-   * any version.
-   */
-  changes?: TermsChange[];
-  /** The upcoming version, or zero if none is scheduled. */
-  next?: number;
-}
-
-export interface TermsChange {
-  /** Empty if the paragraph was added. */
-  before?: string;
-  /** Empty if the paragraph was removed. */
-  after?: string;
-}
-
-export interface AcceptTermsRequest {
-  request_id?: string;
-  /** The version that the user was shown. It must be the current version. */
-  version?: number;
-}
-
-export type AcceptTermsResponse = Record<string, never>;
-
-/**
- * TermsAccepted is sent to a user's devices when the user accepts the terms, so that they can dismiss the
- * prompt.
- */
-export interface TermsAccepted {
-  version?: number;
-}
-
-export interface SetAutoDeleteRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** The time from sending to deletion. Zero turns off auto-delete. */
-  seconds?: number;
-}
-
-/**
- * SetAutoDeleteResponse contains the seq of the AutoDeleteChanged event, or 0 if the setting was
- * unchanged.
- */
-export interface SetAutoDeleteResponse {
-  seq?: number;
-}
-
-export interface AutoDeleteRequest {
-  conversation_id: number;
-}
-
-export interface AutoDeleteResponse {
-  seconds?: number;
-}
-
-export interface ScheduleRequest {
-  conversation_id: number;
-  request_id?: string;
-  content?: Content;
-  reply?: Reply;
-  /** When to send the message, in Unix milliseconds. */
-  at?: number;
-  /** Notify the recipients without a sound. */
-  silent?: boolean;
-}
-
-export interface ScheduleResponse {
-  id?: number;
-}
-
-/** ChangeScheduledRequest changes only the fields that are set. */
-export interface ChangeScheduledRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** The ID that Schedule returned. */
-  id?: number;
-  content?: Content;
-  /** The new send time in Unix milliseconds. Zero keeps the current time. */
-  at?: number;
-  /** Send the message immediately and ignore `at`. */
-  now?: boolean;
-}
-
-export type ChangeScheduledResponse = Record<string, never>;
-
-export interface CancelScheduledRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** The ID that Schedule returned. */
-  id?: number;
-}
-
-export type CancelScheduledResponse = Record<string, never>;
-
-export interface ScheduledRequest {
-  conversation_id: number;
-  /** Return messages with a greater ID. Omit it for the first page. */
-  after?: number;
-}
-
-/** ScheduledResponse lists messages in creation order. A page may be cut short to limit its size. */
-export interface ScheduledResponse {
-  messages?: ScheduledItem[];
-  /** Whether there are more messages. To fetch them, set `after` to the last ID. */
-  more?: boolean;
-}
-
-export interface ScheduledItem {
-  id?: number;
-  content?: Content;
-  reply?: Reply;
-  /** When to send the message, in Unix milliseconds. */
-  at?: number;
-  /**
-   * Whether the message predates an account recovery. It is not sent unless the caller confirms it with
-   * ChangeScheduled.
-   */
-  stopped?: boolean;
-  /** Whether sending failed. The message is deleted 7 days later unless it is rescheduled. */
-  refused?: boolean;
-  /** Whether the recipients are notified without a sound. */
-  silent?: boolean;
-}
-
-/** AutoDeleteChanged is sent to a conversation's members when its auto-delete timer changes. */
-export interface AutoDeleteChanged {
-  /** Zero means that auto-delete is off. */
-  seconds?: number;
-}
-
-/**
- * ScheduledChanged is sent to a user's devices when their scheduled messages change. Call Scheduled for
- * the new list.
- */
-export type ScheduledChanged = Record<string, never>;
-
-export interface TranslationCapabilitiesRequest {
-  /** The language of the response: "en" (the default), "ru" or "zh". */
-  language?: string;
-}
-
-export interface TranslationCapabilitiesResponse {
-  /** Absent if translation is not configured. */
-  translator?: Processor;
-  /** Absent if transcription is not configured. */
-  transcriber?: Processor;
-  /** The target languages, such as "es". Empty while the provider is unavailable. */
-  languages?: string[];
-  /** As in ListProcessorsResponse. */
-  path?: string;
-}
-
-export interface TranslateRequest {
-  conversation_id?: number;
-  seq?: number;
-  /** The target language, from the list that Capabilities returns. */
-  language?: string;
-  /** Set this when translating a whole chat. If the tenant offers premium, other users get `premium_required`. */
-  automatic?: boolean;
-}
-
-export interface TranslateResponse {
-  /** Empty if there is no text, or it is already in the target language. */
-  text?: string;
-  /** The source language, if the provider reports it. */
-  from?: string;
-}
-
-export interface TranscribeRequest {
-  conversation_id?: number;
-  seq?: number;
-}
-
-export interface TranscribeResponse {
-  /** Empty if no speech was detected. */
-  text?: string;
-}
-
-export interface ListProcessorsRequest {
-  /** The language of the response: "en" (the default), "ru" or "zh". */
-  language?: string;
-}
-
-export interface ListProcessorsResponse {
-  processors?: Processor[];
-  /** The URL path of a public page with the same list. */
-  path?: string;
-  /** Where the server stores data, if the operator has declared it. */
-  region?: string;
-}
-
-export interface ProcessorField {
-  /** A language-independent identifier, such as "text". */
-  name?: string;
-  /** A human-readable description. */
-  about?: string;
-}
-
-/** A Processor is a third party that receives data for one purpose. */
-export interface Processor {
-  /** A language-independent identifier, such as "translator", "push_fcm" or "sign_in_google". */
-  id?: string;
-  /** The provider's name. */
-  name?: string;
-  /** A short label for the service it provides. */
-  title?: string;
-  /** A sentence that explains why and when it receives data. */
-  purpose?: string;
-  /** The data that the processor receives. */
-  fields?: ProcessorField[];
-  /** The URL of its privacy policy, if the operator configured one. */
-  privacy?: string;
-  /** Whether it runs on the same machine as this server. */
-  local?: boolean;
-  /** Where it processes data, if the operator has declared it. */
-  region?: string;
-  /** The legal basis for the transfer. Set only if it is outside the server's region. */
-  transfer_basis?: string;
-}
-
-/** CreateTribeRequest requires a `request_id`, from which the tribe's ID is derived. */
-export interface CreateTribeRequest {
-  request_id: string;
-  /** 2 to 100 characters. */
-  name?: string;
-  /** The default is HIDDEN. */
-  visibility?: ConversationVisibility;
-  /** Up to 1,000 characters. */
-  description?: string;
-  /** Up to 4,000 characters. */
-  rules?: string;
-  /** Up to 10 tags, each up to 30 letters, digits, hyphens or spaces. Stored in lowercase. */
-  tags?: string[];
-  /** The ref of an image that the caller has uploaded. */
-  cover?: string;
-  /** The tribe's home area, as a hexadecimal H3 cell of resolution 6. */
-  home?: string;
-  /** A question shown to users who request to join. Up to 300 characters. */
-  question?: string;
-  /**
-   * Must be INVITED for a hidden tribe. Defaults to OPEN for a public tribe, and BY_REQUEST for a listed
-   * tribe.
-   */
-  join_rule?: JoinRule;
-  /** `send` controls who can post. */
-  permissions?: Permissions;
-}
-
-export interface CreateTribeResponse {
-  conversation_id?: number;
-}
-
-export interface GetTribeRequest {
-  conversation_id: number;
-  /** An invite link token, which lets a non-member preview a hidden tribe. */
-  link?: string;
-}
-
-export interface GetTribeResponse {
-  conversation_id?: number;
-  name?: string;
-  description?: string;
-  rules?: string;
-  tags?: string[];
-  /** To download it, pass the tribe's `conversation_id` and no `seq`. */
-  cover?: Image;
-  home?: string;
-  question?: string;
-  visibility?: ConversationVisibility;
-  join_rule?: JoinRule;
-  members?: number;
-  /** Unix milliseconds. */
-  created_at?: number;
-  /** When the tribe will be deleted, in Unix milliseconds. Zero unless it was dissolved. */
-  ends_at?: number;
-  /** Whether the caller is banned. */
-  banned?: boolean;
-  /** Whether the tribe has a public web page at /t/<conversation_id>. */
-  on_web?: boolean;
-  /** The caller's rank. This and the following fields are set only for members. */
-  role?: Role;
-  /** The caller's current rights. */
-  rights?: RightKind[];
-  permissions?: Permissions;
-  /** See GetGroupResponse.large. */
-  large?: boolean;
-  /** True if the tribe was hidden because another tribe claimed a similar name first. */
-  name_lost?: boolean;
-  /** Set with Groups.Change. */
-  announcement?: string;
-}
-
-export interface ListTribesRequest {
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  limit?: number;
-}
-
-/** ListTribesResponse is a page of tribes, sorted by ID. */
-export interface ListTribesResponse {
-  tribes?: TribeCard[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-/** A TribeCard is a summary of a tribe. See GetTribeResponse for the fields. */
-export interface TribeCard {
-  conversation_id?: number;
-  name?: string;
-  cover?: Image;
-  visibility?: ConversationVisibility;
-  members?: number;
-  role?: Role;
-  ends_at?: number;
-}
-
-/**
- * ChangeTribeRequest changes only the fields that are set; an empty string clears a field. See
- * CreateTribeRequest for the formats and limits. Changing `visibility` without setting `join_rule` resets
- * the join rule to its default.
- */
-export interface ChangeTribeRequest {
-  conversation_id: number;
-  request_id?: string;
-  name?: string;
-  description?: string;
-  rules?: string;
-  tags?: TribeTags;
-  cover?: string;
-  home?: string;
-  question?: string;
-  visibility?: ConversationVisibility;
-  join_rule?: JoinRule;
-  permissions?: Permissions;
-}
-
-export interface TribeTags {
-  tags?: string[];
-}
-
-export type ChangeTribeResponse = Record<string, never>;
-
-export interface DissolveTribeRequest {
-  conversation_id: number;
-  request_id?: string;
-}
-
-export interface DissolveTribeResponse {
-  /** Unix milliseconds. */
-  ends_at?: number;
-}
-
-export interface RestoreTribeRequest {
-  conversation_id: number;
-  request_id?: string;
-}
-
-export type RestoreTribeResponse = Record<string, never>;
-
-export interface MembershipLogRequest {
-  conversation_id: number;
-  /** If set, returns only this user's records. */
-  user_id?: string;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  limit?: number;
-}
-
-export interface MembershipLogResponse {
-  records?: TribeRecordItem[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface TribeRecordItem {
-  user_id?: string;
-  what?: TribeRecordWhat;
-  /** Unix milliseconds. */
-  at?: number;
-  /**
-   * The ID of the member who added, invited, approved or removed the user, or who created the invite link.
-   * Empty if there is none or their account was erased.
-   */
-  by?: string;
-}
-
-/** CreateTribeGroupRequest requires a `request_id`, from which the group's ID is derived. */
-export interface CreateTribeGroupRequest {
-  request_id: string;
-  tribe_id?: number;
-  name?: string;
-  announcement?: string;
-  /** Defaults to OPEN, which lets any tribe member join. */
-  join_rule?: JoinRule;
-}
-
-export interface CreateTribeGroupResponse {
-  conversation_id?: number;
-}
-
-export interface TribeGroupsRequest {
-  conversation_id: number;
-}
-
-/** TribeGroupsResponse lists the groups, sorted by ID. */
-export interface TribeGroupsResponse {
-  groups?: TribeGroupCard[];
-}
-
-export interface TribeGroupCard {
-  conversation_id?: number;
-  name?: string;
-  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
-  photo?: string;
-  members?: number;
-  join_rule?: JoinRule;
-  /** The caller's rank in the group. Unset for non-members. */
-  role?: Role;
-}
-
-export interface RemoveTribeGroupRequest {
-  /** The tribe's ID. */
-  conversation_id: number;
-  request_id?: string;
-  group_id?: number;
-  /** If false, the group becomes a standalone, invite-only group. */
-  dissolve?: boolean;
-}
-
-export type RemoveTribeGroupResponse = Record<string, never>;
-
-/** TribeFounded is the first event of a tribe. */
-export interface TribeFounded {
-  name?: string;
-}
-
-/**
- * TribeChanged is sent to members when a tribe's profile or settings change. Call Tribes.Get for the new
- * values. Changes to the name, join rule or permissions also send GroupChanged.
- */
-export type TribeChanged = Record<string, never>;
-
-/**
- * TribeDissolving is sent to members when a dissolved tribe's grace period starts. GroupDissolved follows
- * when it ends.
- */
-export interface TribeDissolving {
-  /** Unix milliseconds. */
-  ends_at?: number;
-}
-
-/** TribeRestored is sent to members when the owner restores a dissolved tribe. */
-export type TribeRestored = Record<string, never>;
-
-/** TribeGroupsChanged is sent to members when a group is added to or removed from the tribe. */
-export type TribeGroupsChanged = Record<string, never>;
-
-/** GroupDetached is sent to a group's members when it is detached from its tribe and becomes invite-only. */
-export type GroupDetached = Record<string, never>;
-
-export type TribeRecordWhat =
-  | 'WHAT_UNSPECIFIED'
-  | 'FOUNDED'
-  /** The user joined an open tribe. */
-  | 'JOINED'
-  | 'ADDED'
-  /** The user accepted an invitation. */
-  | 'INVITED'
-  /** The user joined with an invite link. */
-  | 'LINKED'
-  /** The user's join request was approved. */
-  | 'APPROVED'
-  | 'LEFT'
-  | 'REMOVED';
-
-export type Activity =
-  /** Typing. */
-  | 'ACTIVITY_UNSPECIFIED'
-  /** Recording a voice message. */
-  | 'RECORDING'
-  /** Uploading an image, a video or a file. */
-  | 'UPLOADING'
-  /** The activity has ended. */
-  | 'IDLE';
-
-export interface TypeRequest {
-  conversation_id: number;
-  /** Optional, because repeating the request is harmless. */
-  request_id?: string;
-  activity?: Activity;
-}
-
-export type TypeResponse = Record<string, never>;
-
-/**
- * Typed is sent to a conversation's connected members when a user is typing, recording or uploading. Show
- * it for 6 seconds, or until that user's next Typed event or message. In groups of more than 16 members, it can
- * arrive up to 2 seconds late.
- */
-export interface Typed {
-  activity?: Activity;
-}
-
-export interface PutVaultItemRequest {
-  request_id?: string;
-  /** Up to 64 bytes. It is not encrypted. */
-  name?: string;
-  /** The item's current version, or 0 to create it. */
-  version?: number;
-  /** Encrypted data. At most 16 KiB. */
-  data?: string;
-  /**
-   * Optional. The ref of an encrypted file that the caller uploaded with Files.Begin and `original`. It is kept
-   * for as long as the item.
-   */
-  ref?: string;
-  /** If set, the item is deleted after this time. */
-  ttl_seconds?: number;
-}
-
-export interface PutVaultItemResponse {
-  /** The item's new version. Versions increase, but are not consecutive. */
-  version?: number;
-}
-
-export interface GetVaultItemRequest {
-  name?: string;
-}
-
-/** A VaultEntry is an item of the vault. See PutVaultItemRequest. */
-export interface VaultEntry {
-  name?: string;
-  version?: number;
-  data?: string;
-  ref?: string;
-  /** Unix milliseconds. */
-  updated_at?: number;
-  /** Unix milliseconds, or 0 for never. */
-  expires_at?: number;
-}
-
-export type ListVaultRequest = Record<string, never>;
-
-export interface ListVaultResponse {
-  items?: VaultEntry[];
-}
-
-export interface DeleteVaultItemRequest {
-  request_id?: string;
-  name?: string;
-}
-
-export type DeleteVaultItemResponse = Record<string, never>;
-
-/** VaultChanged is sent to a user's devices when an item is stored or deleted. */
-export type VaultChanged = Record<string, never>;
 

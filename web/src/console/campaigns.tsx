@@ -6,7 +6,7 @@ import { tenant, useQuery } from './api.ts';
 import { AudienceDialog, CampaignDialog } from './campaign-dialogs.tsx';
 import { Card, confirmation, Page, PropertyList, runAction, Table } from './components.tsx';
 
-// These types mirror actors/feature/sponsored/campaigns.proto.
+// These types mirror actors/feature/billing/sponsored/campaigns.proto.
 interface CampaignItem {
   id: number;
   status: string;

@@ -1,5 +1,5 @@
 // Decides whether a new message makes a sound and a notification in an open tab. The rules follow those that the
-// server applies to pushes, in actors/feature/push.
+// server applies to pushes, in actors/feature/messaging/push.
 
 import { canBeUnread, folderOf, isMuted, type Dialog } from '@kith/sdk/dialog';
 import type { Message } from '@kith/sdk/log';

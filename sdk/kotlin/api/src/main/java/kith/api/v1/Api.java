@@ -56,271 +56,6 @@ public final class Api {
     }
   }
 
-  /** Accessories manages the Bluetooth hardware, such as a badge or a watch, that a user has paired with their phone. Unlike a device, an accessory never connects to the server. The list and its change log are visible only to the owner. */
-  public static final class Accessories {
-    private Accessories() {}
-
-    /** Accessories.Pair adds an accessory to the caller's account and returns its ID. It is idempotent: pairing the same fingerprint again returns the existing ID. It fails with `too_many_accessories` at the limit set by the policy key `accessories`. */
-    public static Method<PairAccessoryRequest, PairAccessoryResponse> pair() {
-      return new Method<>("Accessories.Pair", PairAccessoryRequest.getDefaultInstance(), PairAccessoryResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Accessories.Rename changes the name of one of the caller's accessories. It fails with `accessory_not_found` if the ID is unknown. */
-    public static Method<RenameAccessoryRequest, RenameAccessoryResponse> rename() {
-      return new Method<>("Accessories.Rename", RenameAccessoryRequest.getDefaultInstance(), RenameAccessoryResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Accessories.Unpair deletes one of the caller's accessories, including its fingerprint. The name remains in the change log. Unpairing an unknown ID has no effect. */
-    public static Method<UnpairAccessoryRequest, UnpairAccessoryResponse> unpair() {
-      return new Method<>("Accessories.Unpair", UnpairAccessoryRequest.getDefaultInstance(), UnpairAccessoryResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Accessories.List returns the caller's accessories and the last 100 changes to them. Log entries expire after `accessory_log_ttl`. */
-    public static Method<ListAccessoriesRequest, ListAccessoriesResponse> list() {
-      return new Method<>("Accessories.List", ListAccessoriesRequest.getDefaultInstance(), ListAccessoriesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Accounts lets users export their data and delete their accounts. <p>An export is a ZIP file with HTML pages and the same data as JSON. After a user requests one with Export, there is a waiting period in which any of their devices can cancel it. This protects users whose phone was stolen. After the wait, download the file from GET /v1/export. The server builds it during the download and does not store it. <p>When an account is erased, its devices are signed out immediately. The user's data is deleted within a minute, including the data in their conversations. Other users see a deleted account in their place. Text that other users wrote about them is kept. So are evidence in a case that staff have yet to decide, and copies under a legal hold. */
-  public static final class Accounts {
-    private Accounts() {}
-
-    /** Accounts.Export requests an export of the caller's data and notifies all their devices. The download becomes available after `export_delay` and stays available for `export_window`. If an export is already pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the previous one fails with `export_requested_recently`. */
-    public static Method<ExportRequest, ExportResponse> export() {
-      return new Method<>("Accounts.Export", ExportRequest.getDefaultInstance(), ExportResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Accounts.GetExport returns the status of the caller's data export. */
-    public static Method<GetExportRequest, GetExportResponse> getExport() {
-      return new Method<>("Accounts.GetExport", GetExportRequest.getDefaultInstance(), GetExportResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Accounts.StopExport cancels the caller's data export, if there is one. A download in progress is aborted, and its file cannot be opened. A new device that is not yet trusted may also call it, because it may be the owner's only device. */
-    public static Method<StopExportRequest, StopExportResponse> stopExport() {
-      return new Method<>("Accounts.StopExport", StopExportRequest.getDefaultInstance(), StopExportResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Accounts.Delete permanently deletes the caller's account. If `account_delete_delay` is set, the account is locked for that period first, and CancelDelete can restore it until the period ends. */
-    public static Method<DeleteAccountRequest, DeleteAccountResponse> delete() {
-      return new Method<>("Accounts.Delete", DeleteAccountRequest.getDefaultInstance(), DeleteAccountResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Accounts.DeletionPolicy returns whether Delete also deletes the caller's messages, and how long the deletion can be canceled. Evidence in open staff cases and copies under a legal hold outlive the account. The response does not reveal whether any exist, so clients should always mention both exceptions. */
-    public static Method<DeletionPolicyRequest, DeletionPolicyResponse> deletionPolicy() {
-      return new Method<>("Accounts.DeletionPolicy", DeletionPolicyRequest.getDefaultInstance(), DeletionPolicyResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Accounts.CancelDelete cancels the scheduled deletion of the caller's account. */
-    public static Method<CancelAccountDeletionRequest, CancelAccountDeletionResponse> cancelDelete() {
-      return new Method<>("Accounts.CancelDelete", CancelAccountDeletionRequest.getDefaultInstance(), CancelAccountDeletionResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Accounts.Get returns when the caller's account was created, and its inactivity limit. */
-    public static Method<GetAccountRequest, GetAccountResponse> get() {
-      return new Method<>("Accounts.Get", GetAccountRequest.getDefaultInstance(), GetAccountResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Accounts.SetIdleDays sets how many days the caller's account may be inactive before it is deleted automatically. AccountIdle warns the user 30, 7 and 1 days in advance. */
-    public static Method<SetIdleDaysRequest, SetIdleDaysResponse> setIdleDays() {
-      return new Method<>("Accounts.SetIdleDays", SetIdleDaysRequest.getDefaultInstance(), SetIdleDaysResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-  }
-
-  /** Ages enforces a minimum age in tenants that enable `ask_age`. A user enters their birth date once, and the server stores only their age band. <p>When Devices.Requirements returns DECLARE_AGE, ask for the birth date without revealing the minimum age, and send it with Declare. If the response has `refused_until`, tell the user that they are too young, and do not let them change the date. An app that issues its own tokens can skip this screen by including the OpenID claim `birthdate`. <p>Staff correct a false or mistyped age by deciding a report or a support request with CORRECT_AGE or ERASE_UNDERAGE. Reports alone never restrict an account. */
-  public static final class Ages {
-    private Ages() {}
-
-    /** Ages.Declare sets the caller's age band from their birth date. If the caller is too young, the call succeeds and returns `refused_until`. Once the band is set, a date in a different band fails with `birth_date_already_set`; only staff, Correct or a token's `birthdate` claim can change it. */
-    public static Method<DeclareAgeRequest, DeclareAgeResponse> declare() {
-      return new Method<>("Ages.Declare", DeclareAgeRequest.getDefaultInstance(), DeclareAgeResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Ages.Get returns the caller's age band, any age restrictions on their account, and the tenant's age settings. */
-    public static Method<GetAgeRequest, GetAgeResponse> get() {
-      return new Method<>("Ages.Get", GetAgeRequest.getDefaultInstance(), GetAgeResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Ages.Report reports a user's age as false, like Reports.Send with the reason FALSE_AGE. After 20 calls in a day, it fails with `too_many_age_reports`. */
-    public static Method<ReportAgeRequest, ReportAgeResponse> report() {
-      return new Method<>("Ages.Report", ReportAgeRequest.getDefaultInstance(), ReportAgeResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Ages.Review returns the age band of the user that an open case is about. The caller must be a moderator or privacy staff, and must have claimed the case. */
-    public static Method<ReviewAgeRequest, ReviewAgeResponse> review() {
-      return new Method<>("Ages.Review", ReviewAgeRequest.getDefaultInstance(), ReviewAgeResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Ages.Correct sets a user's age from a verified birth date. It requires a server key. Afterward, the `birthdate` claim in the user's tokens is ignored. <p>If the user is too young, the call fails with `underage_erase_required` unless `erase` is set. With `erase`, the account is deleted immediately and permanently. <p>HTTP only. Requires a server key. */
-    public static Method<CorrectAgeRequest, CorrectAgeResponse> correct() {
-      return new Method<>("Ages.Correct", CorrectAgeRequest.getDefaultInstance(), CorrectAgeResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
-    }
-  }
-
-  /** Albums manages collections of up to 500 images and videos in a tribe or on a user's page. <p>An album is a post whose text is its title, marked with a text entity of type "album". Like any post, it is identified by its seq and has an audience, likes and comments. Messages.Revoke deletes it with all its items. To download an item's file, pass the album's `conversation_id` and `seq`. <p>An item is visible to the album's readers, except users who cannot read its uploader's posts. Use Reports.Send to report an item. A report with the reason PRIVACY is a removal request: it hides the item until the report is decided, unless a quarter of the album is already hidden. */
-  public static final class Albums {
-    private Albums() {}
-
-    /** Albums.Create publishes an empty album. It requires the SEND and ADD_TO_ALBUMS rights. */
-    public static Method<CreateAlbumRequest, CreateAlbumResponse> create() {
-      return new Method<>("Albums.Create", CreateAlbumRequest.getDefaultInstance(), CreateAlbumResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Albums.Change updates an album's title, cover or sharing setting. Only the album's creator can call it; other users get `not_album_creator`. */
-    public static Method<ChangeAlbumRequest, ChangeAlbumResponse> change() {
-      return new Method<>("Albums.Change", ChangeAlbumRequest.getDefaultInstance(), ChangeAlbumResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Albums.List returns the albums in a tribe or on a page that the caller can read, newest first. */
-    public static Method<ListAlbumsRequest, ListAlbumsResponse> list() {
-      return new Method<>("Albums.List", ListAlbumsRequest.getDefaultInstance(), ListAlbumsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Albums.Get returns an album. It fails with `album_not_found` if the album does not exist or the caller cannot read it. */
-    public static Method<GetAlbumRequest, GetAlbumResponse> get() {
-      return new Method<>("Albums.Get", GetAlbumRequest.getDefaultInstance(), GetAlbumResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Albums.Items returns the album items that are visible to the caller, oldest first. */
-    public static Method<AlbumItemsRequest, AlbumItemsResponse> items() {
-      return new Method<>("Albums.Items", AlbumItemsRequest.getDefaultInstance(), AlbumItemsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Albums.Add adds images and videos that the caller has uploaded to an album. It requires the ADD_TO_ALBUMS right, and the album must be shared or created by the caller. Once an album contains items from other users, its audience cannot be widened. <p>An album holds up to 500 items (`album_full`), and each user other than its creator can add up to 100. A file cannot be added again if another user removed it, or if it was removed after a removal request (`album_file_banned`). */
-    public static Method<AddToAlbumRequest, AddToAlbumResponse> add() {
-      return new Method<>("Albums.Add", AddToAlbumRequest.getDefaultInstance(), AddToAlbumResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Albums.Caption sets or clears an item's caption. Only the item's uploader can call it. */
-    public static Method<CaptionAlbumItemRequest, CaptionAlbumItemResponse> caption() {
-      return new Method<>("Albums.Caption", CaptionAlbumItemRequest.getDefaultInstance(), CaptionAlbumItemResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Albums.Remove deletes an item from an album. The album's creator and moderators can remove any item. Uploaders can remove their own items, even after leaving. */
-    public static Method<RemoveAlbumItemRequest, RemoveAlbumItemResponse> remove() {
-      return new Method<>("Albums.Remove", RemoveAlbumItemRequest.getDefaultInstance(), RemoveAlbumItemResponse.getDefaultInstance(), 0, 2, 1);
-    }
-  }
-
-  /** Premium is a subscription that raises a user's limits, unlocks automatic translation and transcription, and turns off sponsored messages. */
-  public static final class Premium {
-    private Premium() {}
-
-    /** Premium.Get returns the tenant's offer and the caller's status. */
-    public static Method<GetPremiumRequest, GetPremiumResponse> get() {
-      return new Method<>("Premium.Get", GetPremiumRequest.getDefaultInstance(), GetPremiumResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Premium.Subscribe returns the URL of the provider's checkout page. It returns the same URL until that page is paid or expires. It fails with `premium_already_active` if the caller has premium. <p>HTTP only. */
-    public static Method<SubscribePremiumRequest, SubscribePremiumResponse> subscribe() {
-      return new Method<>("Premium.Subscribe", SubscribePremiumRequest.getDefaultInstance(), SubscribePremiumResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Premium.SetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the end of the paid period. <p>HTTP only. */
-    public static Method<SetPremiumRenewalRequest, SetPremiumRenewalResponse> setRenewal() {
-      return new Method<>("Premium.SetRenewal", SetPremiumRenewalRequest.getDefaultInstance(), SetPremiumRenewalResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly, 0, 0);
-    }
-
-    /** Premium.Refresh fetches the caller's subscription from the provider. Call it after checkout, because the provider's webhook can be late. <p>HTTP only. */
-    public static Method<RefreshPremiumRequest, RefreshPremiumResponse> refresh() {
-      return new Method<>("Premium.Refresh", RefreshPremiumRequest.getDefaultInstance(), RefreshPremiumResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Premium.Grant gives a user premium, for example after a purchase in an app store. It replaces the previous grant, and does not affect a subscription. It requires a server key with the `users` scope. <p>HTTP only. Requires a server key. */
-    public static Method<GrantPremiumRequest, GrantPremiumResponse> grant() {
-      return new Method<>("Premium.Grant", GrantPremiumRequest.getDefaultInstance(), GrantPremiumResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
-    }
-  }
-
-  /** Developers stores the contact details and the apps of the users of the tenant `developers`. */
-  public static final class Developers {
-    private Developers() {}
-
-    /** Developers.Set replaces the caller's contact details. Other developers cannot see them. */
-    public static Method<SetDeveloperRequest, SetDeveloperResponse> set() {
-      return new Method<>("Developers.Set", SetDeveloperRequest.getDefaultInstance(), SetDeveloperResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-  }
-
-  /** Apps is the API of the developer portal. Only users of the tenant `developers` can call it, and only for their own apps. Each app is a tenant. In requests, `app` is the app's name, and an unknown name fails with `app_not_found`. To download an app's data as a ZIP file, send GET /v1/apps/{app}/export. */
-  public static final class Apps {
-    private Apps() {}
-
-    /** Apps.List returns the caller's contact details and apps, and the plans on offer. <p>HTTP only. */
-    public static Method<ListAppsRequest, ListAppsResponse> list() {
-      return new Method<>("Apps.List", ListAppsRequest.getDefaultInstance(), ListAppsResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly | Method.Query, 0, 0);
-    }
-
-    /** Apps.Create creates an app on the default plan, and returns its client secret. Call Developers.Set first. <p>HTTP only. */
-    public static Method<CreateAppRequest, CreateAppResponse> create() {
-      return new Method<>("Apps.Create", CreateAppRequest.getDefaultInstance(), CreateAppResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.Get returns an app with its settings and its valid client secrets. <p>HTTP only. */
-    public static Method<GetAppRequest, GetAppResponse> get() {
-      return new Method<>("Apps.Get", GetAppRequest.getDefaultInstance(), GetAppResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly | Method.Query, 0, 0);
-    }
-
-    /** Apps.Set changes the settings that Get lists. If any setting is invalid, nothing changes. <p>HTTP only. */
-    public static Method<SetAppRequest, SetAppResponse> set() {
-      return new Method<>("Apps.Set", SetAppRequest.getDefaultInstance(), SetAppResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.RotateSecret returns a new client secret, and revokes the earlier ones after a grace period. <p>HTTP only. */
-    public static Method<RotateAppSecretRequest, RotateAppSecretResponse> rotateSecret() {
-      return new Method<>("Apps.RotateSecret", RotateAppSecretRequest.getDefaultInstance(), RotateAppSecretResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.Usage returns an app's quotas and its daily usage. <p>HTTP only. */
-    public static Method<AppUsageRequest, AppUsageResponse> usage() {
-      return new Method<>("Apps.Usage", AppUsageRequest.getDefaultInstance(), AppUsageResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query, 0, 0);
-    }
-
-    /** Apps.Link returns a link that opens the web client as an existing user of the app, for one hour. <p>HTTP only. */
-    public static Method<AppLinkRequest, AppLinkResponse> link() {
-      return new Method<>("Apps.Link", AppLinkRequest.getDefaultInstance(), AppLinkResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.Delete permanently deletes an app with all its data, and ends its subscription without a refund. <p>HTTP only. */
-    public static Method<DeleteAppRequest, DeleteAppResponse> delete() {
-      return new Method<>("Apps.Delete", DeleteAppRequest.getDefaultInstance(), DeleteAppResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.Callbacks returns an app's callback rules and their recent deliveries. <p>HTTP only. */
-    public static Method<AppCallbacksRequest, AppCallbacksResponse> callbacks() {
-      return new Method<>("Apps.Callbacks", AppCallbacksRequest.getDefaultInstance(), AppCallbacksResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query, 0, 0);
-    }
-
-    /** Apps.AddCallback adds a callback rule, and returns its secret. The URL must be a public HTTPS address. <p>HTTP only. */
-    public static Method<AddAppCallbackRequest, AddAppCallbackResponse> addCallback() {
-      return new Method<>("Apps.AddCallback", AddAppCallbackRequest.getDefaultInstance(), AddAppCallbackResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.RemoveCallback removes a callback rule. <p>HTTP only. */
-    public static Method<RemoveAppCallbackRequest, RemoveAppCallbackResponse> removeCallback() {
-      return new Method<>("Apps.RemoveCallback", RemoveAppCallbackRequest.getDefaultInstance(), RemoveAppCallbackResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.ReplayCallbacks retries an app's failed post-send callbacks now. <p>HTTP only. */
-    public static Method<ReplayAppCallbacksRequest, ReplayAppCallbacksResponse> replayCallbacks() {
-      return new Method<>("Apps.ReplayCallbacks", ReplayAppCallbacksRequest.getDefaultInstance(), ReplayAppCallbacksResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.Subscribe returns the URL of the provider's checkout page for a paid plan. It fails with `app_already_subscribed` until the app's current subscription has ended. <p>HTTP only. */
-    public static Method<SubscribeAppRequest, SubscribeAppResponse> subscribe() {
-      return new Method<>("Apps.Subscribe", SubscribeAppRequest.getDefaultInstance(), SubscribeAppResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.SetRenewal cancels or resumes an app's subscription. After a cancellation, the app returns to the default plan at the end of the paid period. <p>HTTP only. */
-    public static Method<SetAppRenewalRequest, SetAppRenewalResponse> setRenewal() {
-      return new Method<>("Apps.SetRenewal", SetAppRenewalRequest.getDefaultInstance(), SetAppRenewalResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly, 0, 0);
-    }
-
-    /** Apps.Refresh fetches an app's subscription from the provider. Call it after checkout, because the provider's webhook can be late. <p>HTTP only. */
-    public static Method<RefreshAppRequest, RefreshAppResponse> refresh() {
-      return new Method<>("Apps.Refresh", RefreshAppRequest.getDefaultInstance(), RefreshAppResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-  }
-
   /** Assistants are users whose messages are written by a language model. Their user IDs start with "assistant~". To ask a question, open a direct conversation with an assistant (Directs.Open) and send a text message. In a group, add the assistant, then mention it or reply to it. The asker must first consent to the purpose "assistants" (Consents.Give). <p>Answers are streamed: AnswerPending announces the answer, and AnswerChunk signals carry its text. The answer is then stored exactly once, as a reply to the question with `generated` set, and AnswerEnded follows. A marker such as [3] in the text cites the third source in the answer's receipt. <p>The model sees only the question, the preceding chat history (in a group, the message being replied to), and data that the asker has granted access to. */
   public static final class Assistants {
     private Assistants() {}
@@ -373,151 +108,6 @@ public final class Api {
     /** Assistants.Audit returns a page of a user's usage records to a server key. The access is recorded in the user's security log. <p>HTTP only. Requires a server key. */
     public static Method<AuditUsageRequest, ListUsageResponse> audit() {
       return new Method<>("Assistants.Audit", AuditUsageRequest.getDefaultInstance(), ListUsageResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
-    }
-  }
-
-  /** Staff manages the users who review cases for the whole tenant. The audit log records every change of roles. See the staff guide. */
-  public static final class Staff {
-    private Staff() {}
-
-    /** Staff.Roles returns the roles that the caller can use. A server key that acts as a user has none. */
-    public static Method<StaffRolesRequest, StaffRolesResponse> roles() {
-      return new Method<>("Staff.Roles", StaffRolesRequest.getDefaultInstance(), StaffRolesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Staff.List returns all members of staff, sorted by user ID. It requires the ADMIN role. */
-    public static Method<ListStaffRequest, ListStaffResponse> list() {
-      return new Method<>("Staff.List", ListStaffRequest.getDefaultInstance(), ListStaffResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Staff.Set replaces another user's roles, shortly after it returns. It requires the ADMIN role. */
-    public static Method<SetStaffRolesRequest, SetStaffRolesResponse> set() {
-      return new Method<>("Staff.Set", SetStaffRolesRequest.getDefaultInstance(), SetStaffRolesResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Staff.Grant replaces a user's roles with a server key. The user need not have signed in yet. <p>HTTP only. Requires a server key. */
-    public static Method<GrantStaffRolesRequest, GrantStaffRolesResponse> grant() {
-      return new Method<>("Staff.Grant", GrantStaffRolesRequest.getDefaultInstance(), GrantStaffRolesResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
-    }
-  }
-
-  /** Audit reads the tamper-evident log of what staff and operators did. See the staff guide. */
-  public static final class Audit {
-    private Audit() {}
-
-    /** Audit.List returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries about the caller. With a filter, a page can be empty and still have a cursor. */
-    public static Method<ListAuditRequest, ListAuditResponse> list() {
-      return new Method<>("Audit.List", ListAuditRequest.getDefaultInstance(), ListAuditResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Audit.Mine returns the latest actions that concern the caller, newest first. It omits open cases and confidential orders, and does not identify the member of staff. */
-    public static Method<MyAuditRequest, MyAuditResponse> mine() {
-      return new Method<>("Audit.Mine", MyAuditRequest.getDefaultInstance(), MyAuditResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Audit.Checkpoint returns a signed hash of the whole log. Store it outside the server, and pass it to `kith audit verify` later. It requires the AUDITOR role or a server key. */
-    public static Method<AuditCheckpointRequest, AuditCheckpointResponse> checkpoint() {
-      return new Method<>("Audit.Checkpoint", AuditCheckpointRequest.getDefaultInstance(), AuditCheckpointResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** ServiceMessages sends the operator's announcements. Each recipient gets them in a read-only conversation of type SERVICE, which no other method can create or write to. See the service messages guide. <p>Send and Cancel require the ADMIN staff role or a server key. Get, List and dry runs are also open to the PRIVACY role. */
-  public static final class ServiceMessages {
-    private ServiceMessages() {}
-
-    /** ServiceMessages.Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices need a second approver, so they are sent with Cases.Decide instead. */
-    public static Method<SendServiceMessageRequest, SendServiceMessageResponse> send() {
-      return new Method<>("ServiceMessages.Send", SendServiceMessageRequest.getDefaultInstance(), SendServiceMessageResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** ServiceMessages.Get returns a service message or a dry run, with its progress. */
-    public static Method<GetServiceMessageRequest, GetServiceMessageResponse> get() {
-      return new Method<>("ServiceMessages.Get", GetServiceMessageRequest.getDefaultInstance(), GetServiceMessageResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** ServiceMessages.List returns service messages, newest first. It omits dry runs, so a page can be short. */
-    public static Method<ListServiceMessagesRequest, ListServiceMessagesResponse> list() {
-      return new Method<>("ServiceMessages.List", ListServiceMessagesRequest.getDefaultInstance(), ListServiceMessagesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** ServiceMessages.Cancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled. */
-    public static Method<CancelServiceMessageRequest, CancelServiceMessageResponse> cancel() {
-      return new Method<>("ServiceMessages.Cancel", CancelServiceMessageRequest.getDefaultInstance(), CancelServiceMessageResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** ServiceMessages.GetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead. */
-    public static Method<GetServiceSettingsRequest, GetServiceSettingsResponse> getSettings() {
-      return new Method<>("ServiceMessages.GetSettings", GetServiceSettingsRequest.getDefaultInstance(), GetServiceSettingsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** ServiceMessages.SetSettings opts the caller out of surveys, or back in. */
-    public static Method<SetServiceSettingsRequest, SetServiceSettingsResponse> setSettings() {
-      return new Method<>("ServiceMessages.SetSettings", SetServiceSettingsRequest.getDefaultInstance(), SetServiceSettingsResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** ServiceMessages.SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat, it is available to suspended users. */
-    public static Method<SecurityNoticesRequest, SecurityNoticesResponse> securityNotices() {
-      return new Method<>("ServiceMessages.SecurityNotices", SecurityNoticesRequest.getDefaultInstance(), SecurityNoticesResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-  }
-
-  /** DataRights carries out the decisions on users' privacy requests. To make a request, call Cases.Open with the kind RIGHTS. See the guide to rights requests. */
-  public static final class DataRights {
-    private DataRights() {}
-
-    /** DataRights.GetRestriction returns whether the processing of the caller's data is restricted at their request. */
-    public static Method<GetProcessingRestrictionRequest, GetProcessingRestrictionResponse> getRestriction() {
-      return new Method<>("DataRights.GetRestriction", GetProcessingRestrictionRequest.getDefaultInstance(), GetProcessingRestrictionResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** DataRights.EndRestriction ends the restriction, if there is one. It does not restore the withdrawn consents. */
-    public static Method<EndProcessingRestrictionRequest, EndProcessingRestrictionResponse> endRestriction() {
-      return new Method<>("DataRights.EndRestriction", EndProcessingRestrictionRequest.getDefaultInstance(), EndProcessingRestrictionResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-  }
-
-  /** Users lets an app's backend manage users. All its methods require a server key. For other tasks, the backend calls the regular methods on a user's behalf with the Kith-User header: for example, Profiles.Change to rename the user, Devices.SignOut to sign them out, or Accounts.Delete to delete their account. */
-  public static final class Users {
-    private Users() {}
-
-    /** Users.Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and returns `created` as false. <p>HTTP only. Requires a server key. */
-    public static Method<CreateUserRequest, CreateUserResponse> create() {
-      return new Method<>("Users.Create", CreateUserRequest.getDefaultInstance(), CreateUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
-    }
-
-    /** Users.List returns a page of the tenant's users, oldest first. It omits bots and the user `admin`. A new item appears a moment after its creation. <p>HTTP only. Requires a server key. */
-    public static Method<ListUsersRequest, ListUsersResponse> list() {
-      return new Method<>("Users.List", ListUsersRequest.getDefaultInstance(), ListUsersResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 0);
-    }
-
-    /** Users.Get returns a user's name, creation time, online status, suspension and metadata. It fails with `user_not_found` if the user does not exist. <p>HTTP only. Requires a server key. */
-    public static Method<GetUserRequest, GetUserResponse> get() {
-      return new Method<>("Users.Get", GetUserRequest.getDefaultInstance(), GetUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 0);
-    }
-
-    /** Users.Suspend disconnects a user and blocks their access until Reinstate is called. A suspended user can still appeal, contact support, export their data and delete their account. <p>HTTP only. Requires a server key. */
-    public static Method<SuspendUserRequest, SuspendUserResponse> suspend() {
-      return new Method<>("Users.Suspend", SuspendUserRequest.getDefaultInstance(), SuspendUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
-    }
-
-    /** Users.Reinstate lifts all of a user's suspensions. It does nothing if the user is not suspended. <p>HTTP only. Requires a server key. */
-    public static Method<ReinstateUserRequest, ReinstateUserResponse> reinstate() {
-      return new Method<>("Users.Reinstate", ReinstateUserRequest.getDefaultInstance(), ReinstateUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
-    }
-
-    /** Users.Token issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`. With Kith's accounts, if the user has no credentials, the token's holder can add the first one, so the token can serve as an invitation or restore access. Revoking the server key does not invalidate the token; use Devices.SignOut for that. <p>HTTP only. Requires a server key. */
-    public static Method<UserTokenRequest, UserTokenResponse> token() {
-      return new Method<>("Users.Token", UserTokenRequest.getDefaultInstance(), UserTokenResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
-    }
-
-    /** Users.SetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike Credentials.SetPassword, it does not check the password's strength. <p>HTTP only. Requires a server key. */
-    public static Method<SetUserPasswordRequest, SetUserPasswordResponse> setPassword() {
-      return new Method<>("Users.SetPassword", SetUserPasswordRequest.getDefaultInstance(), SetUserPasswordResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
-    }
-
-    /** Users.SetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total 2 KiB. Other users cannot read them. <p>HTTP only. Requires a server key. */
-    public static Method<SetUserMetadataRequest, SetUserMetadataResponse> setMetadata() {
-      return new Method<>("Users.SetMetadata", SetUserMetadataRequest.getDefaultInstance(), SetUserMetadataResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
     }
   }
 
@@ -606,158 +196,168 @@ public final class Api {
     }
   }
 
-  /** Favourites manages a user's private list of saved posts. The list stores only references. Fetch each post with Posts.Get, which fails if the post is no longer visible. */
-  public static final class Favourites {
-    private Favourites() {}
+  /** Inline lets a user type "&#64;bot query" in any unencrypted chat, and send one of the bot's results. Call Allow once per bot, Query while the user types, and then Prepare and Messages.Send. The server never stores queries or unsent results. */
+  public static final class Inline {
+    private Inline() {}
 
-    /** Favourites.Set adds a post to the caller's favorites, moves it to another folder, or removes it. It fails with `too_many_favorites` if the caller already has 500. */
-    public static Method<SetFavouriteRequest, SetFavouriteResponse> set() {
-      return new Method<>("Favourites.Set", SetFavouriteRequest.getDefaultInstance(), SetFavouriteResponse.getDefaultInstance(), 0, 1, 2);
+    /** Inline.Allow records the caller's consent to send queries to a bot. First warn the user that the bot receives what they type. A user can allow 100 bots; beyond that, the oldest consent is revoked. */
+    public static Method<AllowInlineBotRequest, AllowInlineBotResponse> allow() {
+      return new Method<>("Inline.Allow", AllowInlineBotRequest.getDefaultInstance(), AllowInlineBotResponse.getDefaultInstance(), 0, 1, 0);
     }
 
-    /** Favourites.List returns all of the caller's favorites, newest first. */
-    public static Method<ListFavouritesRequest, ListFavouritesResponse> list() {
-      return new Method<>("Favourites.List", ListFavouritesRequest.getDefaultInstance(), ListFavouritesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Browsing manages the history of posts and tribes that a user has viewed. The history is private. Discovery.Recommend uses it only with consent to the purpose "browsing_recommendations". Views are recorded only when the client calls Record. */
-  public static final class Browsing {
-    private Browsing() {}
-
-    /** Browsing.Record adds a post or tribe to the caller's history, unless the history is paused. The 300 most recent entries are kept, and each expires after `browsing_ttl`. */
-    public static Method<RecordBrowsingRequest, RecordBrowsingResponse> record() {
-      return new Method<>("Browsing.Record", RecordBrowsingRequest.getDefaultInstance(), RecordBrowsingResponse.getDefaultInstance(), 0, 0, 1);
+    /** Inline.Revoke withdraws the caller's consent for a bot, and deletes the bot's rating. */
+    public static Method<RevokeInlineBotRequest, RevokeInlineBotResponse> revoke() {
+      return new Method<>("Inline.Revoke", RevokeInlineBotRequest.getDefaultInstance(), RevokeInlineBotResponse.getDefaultInstance(), 0, 1, 0);
     }
 
-    /** Browsing.List returns the caller's entire history, most recently viewed first. */
-    public static Method<ListBrowsedRequest, ListBrowsedResponse> list() {
-      return new Method<>("Browsing.List", ListBrowsedRequest.getDefaultInstance(), ListBrowsedResponse.getDefaultInstance(), Method.Query, 0, 0);
+    /** Inline.List returns the bots that the caller has allowed, and the ones to suggest when a message starts with "&#64;". */
+    public static Method<ListInlineBotsRequest, ListInlineBotsResponse> list() {
+      return new Method<>("Inline.List", ListInlineBotsRequest.getDefaultInstance(), ListInlineBotsResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Browsing.Pause pauses or resumes the caller's history. Existing entries are kept. */
-    public static Method<PauseBrowsingRequest, PauseBrowsingResponse> pause() {
-      return new Method<>("Browsing.Pause", PauseBrowsingRequest.getDefaultInstance(), PauseBrowsingResponse.getDefaultInstance(), 0, 1, 0);
+    /** Inline.Query sends a query to a bot, and returns its results. The bot learns the caller's name and username and the type of the chat, but not which chat it is. <p>It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10 seconds, or when the caller's next query replaces it. <p>HTTP only. */
+    public static Method<InlineQueryRequest, InlineQueryResponse> query() {
+      return new Method<>("Inline.Query", InlineQueryRequest.getDefaultInstance(), InlineQueryResponse.getDefaultInstance(), Method.HTTPOnly, 0, 2);
     }
 
-    /** Browsing.Delete removes one entry from the caller's history, or clears the history. */
-    public static Method<DeleteBrowsedRequest, DeleteBrowsedResponse> delete() {
-      return new Method<>("Browsing.Delete", DeleteBrowsedRequest.getDefaultInstance(), DeleteBrowsedResponse.getDefaultInstance(), 0, 0, 1);
+    /** Inline.Thumbnail returns a result's thumbnail. The server fetches it, so the bot never sees the user's IP address. <p>HTTP only. */
+    public static Method<InlineThumbnailRequest, InlineThumbnailResponse> thumbnail() {
+      return new Method<>("Inline.Thumbnail", InlineThumbnailRequest.getDefaultInstance(), InlineThumbnailResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Inline.Prepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If the result has a file, Prepare stores a copy as one of the caller's files. <p>HTTP only. */
+    public static Method<PrepareInlineResultRequest, InlineMessage> prepare() {
+      return new Method<>("Inline.Prepare", PrepareInlineResultRequest.getDefaultInstance(), InlineMessage.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
   }
 
-  /** Calls provides signaling for WebRTC voice and video calls. A direct conversation or a group has at most one call. Call Join and Servers, exchange session descriptions with Signal, and call Stay until you Leave. */
-  public static final class Calls {
-    private Calls() {}
+  /** Translations translates messages and transcribes voice messages and videos, for the caller only. An external provider receives the text and target language, or the audio, without user or conversation IDs. <p>Protected messages, disappearing messages and messages whose author disallows SHOW_TO_ASSISTANT are never sent to the provider. The server does not store results, and clients should delete them along with the message. */
+  public static final class Translations {
+    private Translations() {}
 
-    /** Calls.Join starts a call, or joins the conversation's current call. To answer, set `call_id`: if that call has ended, Join fails with `call_ended` and rings no one. <p>It fails with `answered_elsewhere` if another of the caller's devices is in the call, and with `call_full`. A device that joins again, such as after a reload, gets a new participant ID. After 10 unanswered calls in an hour, starting another one fails with `too_many_unanswered_calls`. */
-    public static Method<JoinCallRequest, JoinCallResponse> join() {
-      return new Method<>("Calls.Join", JoinCallRequest.getDefaultInstance(), JoinCallResponse.getDefaultInstance(), 0, 2, 1);
+    /** Translations.Capabilities returns the translation and transcription providers, and the supported target languages. <p>HTTP only. */
+    public static Method<TranslationCapabilitiesRequest, TranslationCapabilitiesResponse> capabilities() {
+      return new Method<>("Translations.Capabilities", TranslationCapabilitiesRequest.getDefaultInstance(), TranslationCapabilitiesResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query, 0, 0);
     }
 
-    /** Calls.Leave cancels, declines or hangs up. It does nothing if the call has ended. */
-    public static Method<LeaveCallRequest, LeaveCallResponse> leave() {
-      return new Method<>("Calls.Leave", LeaveCallRequest.getDefaultInstance(), LeaveCallResponse.getDefaultInstance(), 0, 2, 1);
+    /** Translations.Translate translates the text or caption of a message or post that the caller can read. To translate a whole chat, call it for each message as it scrolls into view. The result is machine-generated, so render it as plain text. <p>It fails with `translation_consent_required` without the "translation" consent, and with `daily_translation_limit_reached` beyond `translated_chars_per_day`. <p>HTTP only. */
+    public static Method<TranslateRequest, TranslateResponse> translate() {
+      return new Method<>("Translations.Translate", TranslateRequest.getDefaultInstance(), TranslateResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
     }
 
-    /** Calls.Signal sends a CallSignaled event to another joined participant. The server never stores it, and it may be lost, so repeat it until the peer acknowledges it. */
-    public static Method<SignalCallRequest, SignalCallResponse> signal() {
-      return new Method<>("Calls.Signal", SignalCallRequest.getDefaultInstance(), SignalCallResponse.getDefaultInstance(), 0, 0, 1);
-    }
-
-    /** Calls.Stay is a joined device's heartbeat. Call it every 20 seconds; the server removes a device after 60 seconds without one. It fails with `call_ended` or `not_in_call`. */
-    public static Method<StayInCallRequest, StayInCallResponse> stay() {
-      return new Method<>("Calls.Stay", StayInCallRequest.getDefaultInstance(), StayInCallResponse.getDefaultInstance(), 0, 0, 1);
-    }
-
-    /** Calls.Get returns the conversation's current call. Call it when you open a chat, and after a reconnect. */
-    public static Method<GetCallRequest, GetCallResponse> get() {
-      return new Method<>("Calls.Get", GetCallRequest.getDefaultInstance(), GetCallResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Calls.ListIncoming returns the calls that are ringing for the caller. Call it after connecting. */
-    public static Method<ListIncomingCallsRequest, ListIncomingCallsResponse> listIncoming() {
-      return new Method<>("Calls.ListIncoming", ListIncomingCallsRequest.getDefaultInstance(), ListIncomingCallsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Calls.Servers returns the media servers and credentials for a joined device. Call it again before every ICE restart: if the call's relay is down, it moves the whole call to another one. <p>HTTP only. */
-    public static Method<CallServersRequest, CallServersResponse> servers() {
-      return new Method<>("Calls.Servers", CallServersRequest.getDefaultInstance(), CallServersResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
+    /** Translations.Transcribe converts a voice message or a video of up to 5 minutes to text. The provider receives only the audio track. The caller must be able to read the message, and the call can take several minutes. <p>It fails with `transcription_consent_required` without the "transcription" consent, and with `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium, other users get `premium_required`. <p>HTTP only. */
+    public static Method<TranscribeRequest, TranscribeResponse> transcribe() {
+      return new Method<>("Translations.Transcribe", TranscribeRequest.getDefaultInstance(), TranscribeResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
     }
   }
 
-  /** Cases tracks reports, appeals, support requests, rights requests, legal orders and incidents. See the moderation guide. <p>Users call Open, Reply, Get and Mine, even while they are suspended. The other methods are for reviewers: staff with the role of the case's queue, a tribe's moderators, and server keys. A case that the caller may not see fails with `case_not_found`. */
-  public static final class Cases {
-    private Cases() {}
+  /** Processors lists the third parties that can receive the tenant's data from this server. */
+  public static final class Processors {
+    private Processors() {}
 
-    /** Cases.Open opens a support or rights request for the caller. Privacy staff can also open a rights request for another user, a legal case or an incident. To report abuse, use Reports.Send. A user's rights request fails with `identity_confirmation_required` unless they have recently confirmed a credential. */
-    public static Method<OpenCaseRequest, OpenCaseResponse> open() {
-      return new Method<>("Cases.Open", OpenCaseRequest.getDefaultInstance(), OpenCaseResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Cases.Reply adds a message from the requester, a reviewer's reply to the requester, or a note for reviewers. */
-    public static Method<ReplyToCaseRequest, ReplyToCaseResponse> reply() {
-      return new Method<>("Cases.Reply", ReplyToCaseRequest.getDefaultInstance(), ReplyToCaseResponse.getDefaultInstance(), Method.Always, 2, 0);
-    }
-
-    /** Cases.Get returns a case and the entries that the caller can read, oldest first. Staff and server keys must call Claim first (`case_claim_required`). */
-    public static Method<GetCaseRequest, GetCaseResponse> get() {
-      return new Method<>("Cases.Get", GetCaseRequest.getDefaultInstance(), GetCaseResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Cases.Mine lists the caller's reports, appeals and requests, most recently updated first. */
-    public static Method<MyCasesRequest, MyCasesResponse> mine() {
-      return new Method<>("Cases.Mine", MyCasesRequest.getDefaultInstance(), MyCasesResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Cases.MarkRead clears the `unread` flag of one of the caller's cases. */
-    public static Method<MarkCaseReadRequest, MarkCaseReadResponse> markRead() {
-      return new Method<>("Cases.MarkRead", MarkCaseReadRequest.getDefaultInstance(), MarkCaseReadResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Cases.List returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns no personal data, and omits cases about the caller. */
-    public static Method<ListCasesRequest, ListCasesResponse> list() {
-      return new Method<>("Cases.List", ListCasesRequest.getDefaultInstance(), ListCasesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Cases.Claim records the caller's access in the audit log, and lets them read the case for 15 minutes. Unless another reviewer has claimed the case, it also reserves the decision for that time. A tribe's moderators do not need to claim cases. */
-    public static Method<ClaimCaseRequest, ClaimCaseResponse> claim() {
-      return new Method<>("Cases.Claim", ClaimCaseRequest.getDefaultInstance(), ClaimCaseResponse.getDefaultInstance(), 0, 2, 0);
-    }
-
-    /** Cases.Move transfers a case to another staff queue. A tribe's moderators use it to escalate a case to staff. A support request that moves to the privacy queue becomes a rights request. */
-    public static Method<MoveCaseRequest, MoveCaseResponse> move() {
-      return new Method<>("Cases.Move", MoveCaseRequest.getDefaultInstance(), MoveCaseResponse.getDefaultInstance(), 0, 2, 0);
-    }
-
-    /** Cases.Extend doubles the time allowed for a case. Staff can do this once. */
-    public static Method<ExtendCaseRequest, ExtendCaseResponse> extend() {
-      return new Method<>("Cases.Extend", ExtendCaseRequest.getDefaultInstance(), ExtendCaseResponse.getDefaultInstance(), 0, 2, 0);
-    }
-
-    /** Cases.Decide applies a decision and closes the case. It fails with `case_already_decided` if another decision came first. A decision that needs a second approver becomes the case's `proposal` instead. If a tribe's moderator decides a case that is also in a staff queue, it stays open for staff. */
-    public static Method<DecideCaseRequest, DecideCaseResponse> decide() {
-      return new Method<>("Cases.Decide", DecideCaseRequest.getDefaultInstance(), DecideCaseResponse.getDefaultInstance(), 0, 2, 0);
-    }
-
-    /** Cases.Approve applies or rejects another reviewer's proposal. Its author can only reject it. */
-    public static Method<ApproveCaseRequest, ApproveCaseResponse> approve() {
-      return new Method<>("Cases.Approve", ApproveCaseRequest.getDefaultInstance(), ApproveCaseResponse.getDefaultInstance(), 0, 2, 0);
+    /** Processors.List returns all data processors, based on the server's current configuration. Any user, or a server key with read access, can call it. <p>HTTP only. */
+    public static Method<ListProcessorsRequest, ListProcessorsResponse> list() {
+      return new Method<>("Processors.List", ListProcessorsRequest.getDefaultInstance(), ListProcessorsResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly | Method.Query, 0, 0);
     }
   }
 
-  /** Catchup summarizes the messages that a user has missed. It selects highlights with simple heuristics instead of a language model, and gives the reasons for each choice. It stores nothing and does not mark messages as read. */
-  public static final class Catchup {
-    private Catchup() {}
+  /** Payments lets users pay the invoices of bots. Call Form, Begin and Checkout, open the provider's page, and poll GetOrder for the result. Card data goes only to the provider, and money only to the seller. */
+  public static final class Payments {
+    private Payments() {}
 
-    /** Catchup.Missed returns the most important messages in a range of one conversation. The range defaults to the caller's unread messages. The caller must be able to read the conversation. */
-    public static Method<MissedRequest, MissedResponse> missed() {
-      return new Method<>("Catchup.Missed", MissedRequest.getDefaultInstance(), MissedResponse.getDefaultInstance(), Method.Query, 0, 1);
+    /** Payments.Form returns an invoice with its payment provider and the caller's saved details. */
+    public static Method<PaymentFormRequest, PaymentFormResponse> form() {
+      return new Method<>("Payments.Form", PaymentFormRequest.getDefaultInstance(), PaymentFormResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Catchup.Overview summarizes up to 8 of the caller's unread chats, with up to 3 highlights each. Chats that mention the caller come first, then direct chats, then the rest by recency. Message requests and hidden chats are omitted. Muted and archived chats are included only if they mention the caller. */
-    public static Method<MissedOverviewRequest, MissedOverviewResponse> overview() {
-      return new Method<>("Catchup.Overview", MissedOverviewRequest.getDefaultInstance(), MissedOverviewResponse.getDefaultInstance(), Method.Query, 0, 0);
+    /** Payments.Begin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the address to the bot, which has 10 seconds to offer shipping options. */
+    public static Method<BeginPaymentRequest, BeginPaymentResponse> begin() {
+      return new Method<>("Payments.Begin", BeginPaymentRequest.getDefaultInstance(), BeginPaymentResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Payments.Checkout returns the provider's page for an order that is READY. The page is valid for 30 minutes, and a retry returns the same page. <p>HTTP only. */
+    public static Method<PaymentCheckoutRequest, PaymentCheckoutResponse> checkout() {
+      return new Method<>("Payments.Checkout", PaymentCheckoutRequest.getDefaultInstance(), PaymentCheckoutResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Payments.GetOrder returns one of the caller's orders. An order is deleted 24 hours after it ends. */
+    public static Method<GetPaymentOrderRequest, GetPaymentOrderResponse> getOrder() {
+      return new Method<>("Payments.GetOrder", GetPaymentOrderRequest.getDefaultInstance(), GetPaymentOrderResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Payments.Saved returns the caller's saved details, and the providers that may store their cards. */
+    public static Method<SavedPaymentDataRequest, SavedPaymentDataResponse> saved() {
+      return new Method<>("Payments.Saved", SavedPaymentDataRequest.getDefaultInstance(), SavedPaymentDataResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Payments.Forget deletes the caller's saved details, cancels their unpaid orders, and asks each provider to delete their cards. Saved shows the progress. */
+    public static Method<ForgetPaymentDataRequest, ForgetPaymentDataResponse> forget() {
+      return new Method<>("Payments.Forget", ForgetPaymentDataRequest.getDefaultInstance(), ForgetPaymentDataResponse.getDefaultInstance(), Method.Always, 0, 0);
+    }
+
+    /** Payments.SetProvider connects the caller's bot to a Stripe account. An empty key disconnects it. */
+    public static Method<SetPaymentProviderRequest, PaymentProviderInfo> setProvider() {
+      return new Method<>("Payments.SetProvider", SetPaymentProviderRequest.getDefaultInstance(), PaymentProviderInfo.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Payments.GetProvider returns the payment settings of the caller's bot, without its secrets. */
+    public static Method<GetPaymentProviderRequest, PaymentProviderInfo> getProvider() {
+      return new Method<>("Payments.GetProvider", GetPaymentProviderRequest.getDefaultInstance(), PaymentProviderInfo.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Premium is a subscription that raises a user's limits, unlocks automatic translation and transcription, and turns off sponsored messages. */
+  public static final class Premium {
+    private Premium() {}
+
+    /** Premium.Get returns the tenant's offer and the caller's status. */
+    public static Method<GetPremiumRequest, GetPremiumResponse> get() {
+      return new Method<>("Premium.Get", GetPremiumRequest.getDefaultInstance(), GetPremiumResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Premium.Subscribe returns the URL of the provider's checkout page. It returns the same URL until that page is paid or expires. It fails with `premium_already_active` if the caller has premium. <p>HTTP only. */
+    public static Method<SubscribePremiumRequest, SubscribePremiumResponse> subscribe() {
+      return new Method<>("Premium.Subscribe", SubscribePremiumRequest.getDefaultInstance(), SubscribePremiumResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Premium.SetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the end of the paid period. <p>HTTP only. */
+    public static Method<SetPremiumRenewalRequest, SetPremiumRenewalResponse> setRenewal() {
+      return new Method<>("Premium.SetRenewal", SetPremiumRenewalRequest.getDefaultInstance(), SetPremiumRenewalResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly, 0, 0);
+    }
+
+    /** Premium.Refresh fetches the caller's subscription from the provider. Call it after checkout, because the provider's webhook can be late. <p>HTTP only. */
+    public static Method<RefreshPremiumRequest, RefreshPremiumResponse> refresh() {
+      return new Method<>("Premium.Refresh", RefreshPremiumRequest.getDefaultInstance(), RefreshPremiumResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Premium.Grant gives a user premium, for example after a purchase in an app store. It replaces the previous grant, and does not affect a subscription. It requires a server key with the `users` scope. <p>HTTP only. Requires a server key. */
+    public static Method<GrantPremiumRequest, GrantPremiumResponse> grant() {
+      return new Method<>("Premium.Grant", GrantPremiumRequest.getDefaultInstance(), GrantPremiumResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
+    }
+  }
+
+  /** Sponsored serves the ads that clients show below the last post of a large public channel. Ads are not messages: they have no seq, and never enter a conversation's log. */
+  public static final class Sponsored {
+    private Sponsored() {}
+
+    /** Sponsored.Get returns an ad for a channel, or nothing. Premium users and minors never get one. Call it when the user opens the channel, and cache the result for 5 minutes. <p>HTTP only. */
+    public static Method<GetSponsoredRequest, GetSponsoredResponse> get() {
+      return new Method<>("Sponsored.Get", GetSponsoredRequest.getDefaultInstance(), GetSponsoredResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
+    }
+
+    /** Sponsored.Record reports what the caller did with an ad. The server stores only daily totals, and which ads the caller has hidden. It ignores an ad that Get would not return. <p>HTTP only. */
+    public static Method<RecordSponsoredRequest, RecordSponsoredResponse> record() {
+      return new Method<>("Sponsored.Record", RecordSponsoredRequest.getDefaultInstance(), RecordSponsoredResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
+    }
+
+    /** Sponsored.GetTopic returns a channel's topic and language. The caller must be a subscriber. */
+    public static Method<GetChannelTopicRequest, GetChannelTopicResponse> getTopic() {
+      return new Method<>("Sponsored.GetTopic", GetChannelTopicRequest.getDefaultInstance(), GetChannelTopicResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Sponsored.SetTopic replaces a channel's topic and language. It requires the CHANGE_SETTINGS right. */
+    public static Method<SetChannelTopicRequest, SetChannelTopicResponse> setTopic() {
+      return new Method<>("Sponsored.SetTopic", SetChannelTopicRequest.getDefaultInstance(), SetChannelTopicResponse.getDefaultInstance(), 0, 2, 1);
     }
   }
 
@@ -783,111 +383,6 @@ public final class Api {
     /** Channels.Views returns the view counts of up to 100 channel posts. The caller must be a subscriber. For tribes and pages, see Posts.View. */
     public static Method<ViewsRequest, ViewsResponse> views() {
       return new Method<>("Channels.Views", ViewsRequest.getDefaultInstance(), ViewsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-  }
-
-  /** Comments provides access to the comments on a post, which form a separate conversation called a thread. Call Open to get the thread's ID, then use it with Messages.Send (set `reply` to reply to a comment), Messages.Edit, Messages.Revoke and Reactions.React. A comment can be text (up to `max_comment_utf16`, 1,000 by default), an image, a sticker or a shared post. <p>Anyone who can read a post can read its comments, unless the reader or the commenter has blocked the other. Moderators and page owners can read all comments. On a post with a restricted audience, minors see only their friends' comments. Tribe members and page followers can comment. The post's author and moderators can delete comments. <p>For live updates, subscribe to the thread's channel while the comments are on screen. It delivers the Commented signal instead of events. */
-  public static final class Comments {
-    private Comments() {}
-
-    /** Comments.Open returns the ID of a post's thread, creating the thread if necessary. It is idempotent. It fails with `post_not_found` if the caller cannot read the post. */
-    public static Method<OpenThreadRequest, OpenThreadResponse> open() {
-      return new Method<>("Comments.Open", OpenThreadRequest.getDefaultInstance(), OpenThreadResponse.getDefaultInstance(), 0, 0, 1);
-    }
-
-    /** Comments.List returns a page of a post's top-level comments, or of the replies to one comment. It fails with `post_not_found` if the caller cannot read the post. */
-    public static Method<ListCommentsRequest, ListCommentsResponse> list() {
-      return new Method<>("Comments.List", ListCommentsRequest.getDefaultInstance(), ListCommentsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-  }
-
-  /** Consents records a user's consent to optional uses of their data, such as importing their address book. Each use is called a purpose, and needs its own consent. The user can withdraw a consent at any time, which immediately deletes the related data. <p>When a feature needs consent, show the purpose's `about` text with equally prominent accept and decline buttons, and call Give if the user accepts. In the settings, use List to show a switch for each purpose, and History to show past decisions. */
-  public static final class Consents {
-    private Consents() {}
-
-    /** Consents.Give records the caller's consent to a purpose. It is idempotent. It fails with `consent_text_changed` if `version` is outdated, and with `guardian_approval_required` if the caller needs a guardian's approval for the purpose. */
-    public static Method<GiveConsentRequest, GiveConsentResponse> give() {
-      return new Method<>("Consents.Give", GiveConsentRequest.getDefaultInstance(), GiveConsentResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Consents.Withdraw withdraws the caller's consent to a purpose, and deletes the data stored for that purpose. */
-    public static Method<WithdrawConsentRequest, WithdrawConsentResponse> withdraw() {
-      return new Method<>("Consents.Withdraw", WithdrawConsentRequest.getDefaultInstance(), WithdrawConsentResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Consents.List returns every purpose that this server offers, and whether the caller has consented to it. */
-    public static Method<ListConsentsRequest, ListConsentsResponse> list() {
-      return new Method<>("Consents.List", ListConsentsRequest.getDefaultInstance(), ListConsentsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Consents.History returns a page of the caller's consents and withdrawals for one purpose, newest first. */
-    public static Method<ConsentHistoryRequest, ConsentHistoryResponse> history() {
-      return new Method<>("Consents.History", ConsentHistoryRequest.getDefaultInstance(), ConsentHistoryResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-  }
-
-  /** Contacts manages the caller's private contact list. The names that the caller gives to contacts are visible only to the caller, and users are not notified when they are saved. People.Get returns the contact name along with the user's own profile. */
-  public static final class Contacts {
-    private Contacts() {}
-
-    /** Contacts.Save adds a user to the caller's contacts, or renames an existing contact. It fails with `too_many_contacts` if the caller has reached `max_contacts`. */
-    public static Method<SaveContactRequest, SaveContactResponse> save() {
-      return new Method<>("Contacts.Save", SaveContactRequest.getDefaultInstance(), SaveContactResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Contacts.Remove removes a user from the caller's contacts. It does nothing if the user is not a contact. */
-    public static Method<RemoveContactRequest, RemoveContactResponse> remove() {
-      return new Method<>("Contacts.Remove", RemoveContactRequest.getDefaultInstance(), RemoveContactResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Contacts.List returns a page of the caller's contacts. */
-    public static Method<ListContactsRequest, ListContactsResponse> list() {
-      return new Method<>("Contacts.List", ListContactsRequest.getDefaultInstance(), ListContactsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Contacts.Import uploads entries from a phone's address book, and adds the matching users to the caller's contacts. It fails with `contacts_consent_required` unless the caller has consented to the purpose "contacts" (see Consents.Give). <p>Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second. A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up later appear after several hours, with a notice in Notices.ListPeople. It stores only a keyed hash of each number. <p>Importing a number again updates its name. Send about 200 contacts per request to stay under the 64 KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails with `too_many_contact_lookups`. */
-    public static Method<ImportContactsRequest, ImportContactsResponse> import_() {
-      return new Method<>("Contacts.Import", ImportContactsRequest.getDefaultInstance(), ImportContactsResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Contacts.Forget deletes the caller's imported address book and the contacts that were added from it. Contacts that the caller has since renamed with Save are kept. Withdrawing the "contacts" consent has the same effect. */
-    public static Method<ForgetContactsRequest, ForgetContactsResponse> forget() {
-      return new Method<>("Contacts.Forget", ForgetContactsRequest.getDefaultInstance(), ForgetContactsResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Contacts.ListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite friends" screen. Each has a coarse count of the other users who imported the same number. A user who is hidden from the caller is listed like an unregistered number. */
-    public static Method<ListInvitableRequest, ListInvitableResponse> listInvitable() {
-      return new Method<>("Contacts.ListInvitable", ListInvitableRequest.getDefaultInstance(), ListInvitableResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Devices lists and signs out the app installations on which a user is signed in. A device is registered automatically when it first connects, and the user is created along with their first device. */
-  public static final class Devices {
-    private Devices() {}
-
-    /** Devices.List returns the devices on which the caller is signed in. */
-    public static Method<ListDevicesRequest, ListDevicesResponse> list() {
-      return new Method<>("Devices.List", ListDevicesRequest.getDefaultInstance(), ListDevicesResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Devices.SignOut signs out one of the caller's devices, or all except the current one. It closes their connections and invalidates their tokens; a device can sign in again with a newer token. It fails with `device_not_found` if the device is not signed in. */
-    public static Method<SignOutDeviceRequest, SignOutDeviceResponse> signOut() {
-      return new Method<>("Devices.SignOut", SignOutDeviceRequest.getDefaultInstance(), SignOutDeviceResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Devices.Requirements returns the steps that the caller must complete before they can use the server. <p>While a requirement is unmet, the user's connections are closed with code 4503, and most HTTP calls fail with the code `restricted`. When that happens, call POST /v1/Devices.Requirements, show each requirement to the user, call the corresponding method over HTTP, and reconnect. */
-    public static Method<RequirementsRequest, RequirementsResponse> requirements() {
-      return new Method<>("Devices.Requirements", RequirementsRequest.getDefaultInstance(), RequirementsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-  }
-
-  /** Diagnostics collects crash and usage counts from the apps of users who opt in. A report has no free text and no identifiers, and the server stores only daily totals per tenant. */
-  public static final class Diagnostics {
-    private Diagnostics() {}
-
-    /** Diagnostics.Report adds counts to today's totals. Reports are best effort, so do not retry them. It fails with `diagnostics_consent_required` without the "diagnostics" consent. <p>HTTP only. */
-    public static Method<ReportDiagnosticsRequest, ReportDiagnosticsResponse> report() {
-      return new Method<>("Diagnostics.Report", ReportDiagnosticsRequest.getDefaultInstance(), ReportDiagnosticsResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
   }
 
@@ -991,16 +486,6 @@ public final class Api {
     }
   }
 
-  /** MemberDirectory lets the users of a tenant with `member_directory` find each other by name. A user opts out with the FIND_BY_NAME privacy rule, which Privacy.Get lists only if the directory is on. */
-  public static final class MemberDirectory {
-    private MemberDirectory() {}
-
-    /** MemberDirectory.Search returns the users whose names match, oldest account first. It omits suspended users, users on either side of a block, and minors whom the caller could not find by username. It fails with `member_directory_disabled` if the directory is off, and with `account_limited` if the caller is limited. */
-    public static Method<SearchMemberDirectoryRequest, SearchMemberDirectoryResponse> search() {
-      return new Method<>("MemberDirectory.Search", SearchMemberDirectoryRequest.getDefaultInstance(), SearchMemberDirectoryResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
   /** Directs manages one-to-one conversations. Each pair of users has at most one. Each user's side of the conversation is open, a pending message request, or closed, and is hidden from the other user. See Side and `side` in DialogItem. */
   public static final class Directs {
     private Directs() {}
@@ -1061,261 +546,6 @@ public final class Api {
     }
   }
 
-  /** Notices is a user's activity list for tribes and pages: comments, replies, mentions, meetup updates and pending moderation tasks. These do not affect the unread counts of conversations. Notices also trigger push notifications. <p>A second list has the notices about friends, followers and contacts. */
-  public static final class Notices {
-    private Notices() {}
-
-    /** Notices.List returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`. */
-    public static Method<ActivityRequest, ActivityResponse> list() {
-      return new Method<>("Notices.List", ActivityRequest.getDefaultInstance(), ActivityResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Notices.MarkSeen marks the caller's notices as read. */
-    public static Method<MarkActivitySeenRequest, MarkActivitySeenResponse> markSeen() {
-      return new Method<>("Notices.MarkSeen", MarkActivitySeenRequest.getDefaultInstance(), MarkActivitySeenResponse.getDefaultInstance(), 0, 1, 2);
-    }
-
-    /** Notices.ListPeople returns the caller's notices about friends, followers and contacts, newest first. The server keeps up to 20 of each kind, each for `activity_ttl`. <p>To limit spam, a user receives about 20 notices of one kind per day at most, and one of each kind per week about the same person. Use Friends.Requests and the Pages service for the complete lists. */
-    public static Method<ListPersonNoticesRequest, ListPersonNoticesResponse> listPeople() {
-      return new Method<>("Notices.ListPeople", ListPersonNoticesRequest.getDefaultInstance(), ListPersonNoticesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Notices.MarkPeopleSeen marks the notices that ListPeople returns as read. */
-    public static Method<MarkPersonNoticesSeenRequest, MarkPersonNoticesSeenResponse> markPeopleSeen() {
-      return new Method<>("Notices.MarkPeopleSeen", MarkPersonNoticesSeenRequest.getDefaultInstance(), MarkPersonNoticesSeenResponse.getDefaultInstance(), 0, 1, 0);
-    }
-  }
-
-  /** Meetups manages the scheduled events of a tribe. A meetup is a post whose text contains the title, marked with a text entity of type "meetup", followed by the description. It has the post's audience, and can be commented on, shared and deleted like any post. A meetup has one or more dates, numbered from 1, each with its own seats and RSVPs. <p>Attendees receive a notice (see Notices.List) and a push notification when they get a seat from the waitlist, when the meetup changes or is canceled, and one day and one hour before it starts. */
-  public static final class Meetups {
-    private Meetups() {}
-
-    /** Meetups.Create publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights. Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups are canceled. */
-    public static Method<CreateMeetupRequest, CreateMeetupResponse> create() {
-      return new Method<>("Meetups.Create", CreateMeetupRequest.getDefaultInstance(), CreateMeetupResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Meetups.Get returns one date of a meetup. It fails with `post_not_found` if the meetup does not exist or the caller cannot read it. */
-    public static Method<GetMeetupRequest, GetMeetupResponse> get() {
-      return new Method<>("Meetups.Get", GetMeetupRequest.getDefaultInstance(), GetMeetupResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Meetups.List returns a tribe's upcoming and ongoing meetup dates that the caller can read, earliest first. */
-    public static Method<ListMeetupsRequest, ListMeetupsResponse> list() {
-      return new Method<>("Meetups.List", ListMeetupsRequest.getDefaultInstance(), ListMeetupsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Meetups.Mine returns the caller's next 50 meetup dates across all their tribes. It includes dates that they organize, and dates for which their RSVP is GOING, MAYBE or WAITING. */
-    public static Method<MyMeetupsRequest, MyMeetupsResponse> mine() {
-      return new Method<>("Meetups.Mine", MyMeetupsRequest.getDefaultInstance(), MyMeetupsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Meetups.Change updates a meetup's details for all its dates. Only the organizer can call it. New seats are assigned to the waitlist, and `seats` cannot be less than the number already taken. Attendees are notified if the area or address changes. */
-    public static Method<ChangeMeetupRequest, ChangeMeetupResponse> change() {
-      return new Method<>("Meetups.Change", ChangeMeetupRequest.getDefaultInstance(), ChangeMeetupResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Meetups.Move reschedules one date of a meetup and notifies its attendees. Only the organizer can call it. The date must stay between the previous and next dates. RSVPs are kept. */
-    public static Method<MoveMeetupRequest, MoveMeetupResponse> move() {
-      return new Method<>("Meetups.Move", MoveMeetupRequest.getDefaultInstance(), MoveMeetupResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Meetups.Cancel permanently cancels one date or all remaining dates of a meetup, and notifies the attendees. Only the organizer and moderators can call it. */
-    public static Method<CancelMeetupRequest, CancelMeetupResponse> cancel() {
-      return new Method<>("Meetups.Cancel", CancelMeetupRequest.getDefaultInstance(), CancelMeetupResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Meetups.Answer sets or withdraws the caller's RSVP for a date. The caller must be a member of the tribe. <p>GOING reserves seats for the caller and their guests, or adds them to the waitlist. The waitlist is strictly first come, first served: if the first user needs three seats and only two are free, those two stay empty. Adding guests to an existing reservation fails, and leaves it unchanged, if there are too few seats or the waitlist is not empty. <p>An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone they know. */
-    public static Method<AnswerMeetupRequest, AnswerMeetupResponse> answer() {
-      return new Method<>("Meetups.Answer", AnswerMeetupRequest.getDefaultInstance(), AnswerMeetupResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Meetups.Attendees lists the users with a given RSVP state, in the order in which they responded. The organizer sees everyone. Other members can list only GOING and MAYBE, and do not see `unlisted` users, users who hide their profile from them, or minors who do not know them. */
-    public static Method<MeetupAttendeesRequest, MeetupAttendeesResponse> attendees() {
-      return new Method<>("Meetups.Attendees", MeetupAttendeesRequest.getDefaultInstance(), MeetupAttendeesResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Meetups.RemoveAttendee removes a user from a date's attendees or waitlist. Only the organizer can call it. The user cannot RSVP to that date again until the organizer calls it with `undo`. */
-    public static Method<RemoveAttendeeRequest, RemoveAttendeeResponse> removeAttendee() {
-      return new Method<>("Meetups.RemoveAttendee", RemoveAttendeeRequest.getDefaultInstance(), RemoveAttendeeResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Meetups.CheckIn marks an attendee who has a seat as arrived. Only the organizer can call it, from 12 hours before the date starts until it ends. */
-    public static Method<CheckInRequest, CheckInResponse> checkIn() {
-      return new Method<>("Meetups.CheckIn", CheckInRequest.getDefaultInstance(), CheckInResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Meetups.Download returns a meetup's dates as an iCalendar file (RFC 5545). The file is a snapshot; use Calendars for a feed that stays up to date. */
-    public static Method<DownloadMeetupRequest, DownloadMeetupResponse> download() {
-      return new Method<>("Meetups.Download", DownloadMeetupRequest.getDefaultInstance(), DownloadMeetupResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-  }
-
-  /** Calendars manages iCalendar feed URLs that calendar apps can subscribe to. A GET request to a feed URL needs no token, and returns the meetups that its owner can currently read, including the addresses of those where they have a seat. Treat the URL as a secret. <p>All of a user's feeds are revoked when one of their devices is signed out remotely or reported as unrecognized. */
-  public static final class Calendars {
-    private Calendars() {}
-
-    /** Calendars.Open creates a calendar feed. Call List to get its URL. If the feed already exists, it gets a new URL and the old one stops working. */
-    public static Method<OpenCalendarRequest, OpenCalendarResponse> open() {
-      return new Method<>("Calendars.Open", OpenCalendarRequest.getDefaultInstance(), OpenCalendarResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Calendars.List returns the caller's calendar feeds. */
-    public static Method<ListCalendarsRequest, ListCalendarsResponse> list() {
-      return new Method<>("Calendars.List", ListCalendarsRequest.getDefaultInstance(), ListCalendarsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Calendars.Close deletes one of the caller's calendar feeds, so that its URL stops working. */
-    public static Method<CloseCalendarRequest, CloseCalendarResponse> close() {
-      return new Method<>("Calendars.Close", CloseCalendarRequest.getDefaultInstance(), CloseCalendarResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-  }
-
-  /** Discovery searches public content: listed and public tribes, public chats, upcoming public meetups, and the pages of adults who have consented to the purpose "listed_page" (Consents.Give). Each result is loaded and checked for the caller at request time, so it is never stale. Responses do not include a total count. <p>Find and Recommend store nothing. They are commands only because they share a rate limit, `discoveries_per_minute`. */
-  public static final class Discovery {
-    private Discovery() {}
-
-    /** Discovery.Find returns the items that match all filters in the request, roughly ordered from most to fewest members. A search for the kind MEETUP is ordered by date instead. A request without filters returns everything except pages. <p>Minors can search only for tribes, groups and channels, and cannot filter by district (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off. */
-    public static Method<DiscoverRequest, DiscoverResponse> find() {
-      return new Method<>("Discovery.Find", DiscoverRequest.getDefaultInstance(), DiscoverResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Discovery.Recommend suggests tribes that the caller has not joined, along with public posts and meetups, and gives a reason for each. The caller must be an adult who has consented to the purpose "recommendations". Suggestions are based on the caller's interests and on the tags and areas of the caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of the tribes in the caller's browsing history (Browsing.List). */
-    public static Method<RecommendRequest, RecommendResponse> recommend() {
-      return new Method<>("Discovery.Recommend", RecommendRequest.getDefaultInstance(), RecommendResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Discovery.Dismiss stops an item from being recommended to the caller again. Dismissing a tribe also dismisses its posts and meetups. The 500 most recent dismissals are kept until the caller withdraws consent. */
-    public static Method<DismissRecommendedRequest, DismissRecommendedResponse> dismiss() {
-      return new Method<>("Discovery.Dismiss", DismissRecommendedRequest.getDefaultInstance(), DismissRecommendedResponse.getDefaultInstance(), 0, 0, 1);
-    }
-
-    /** Discovery.SetPage sets the tags and district under which the caller's page is listed. It requires consent to the purpose "listed_page". Withdrawing that consent deletes both values. */
-    public static Method<SetListedPageRequest, SetListedPageResponse> setPage() {
-      return new Method<>("Discovery.SetPage", SetListedPageRequest.getDefaultInstance(), SetListedPageResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Discovery.GetPage returns the tags and district under which the caller's page is listed. */
-    public static Method<GetListedPageRequest, GetListedPageResponse> getPage() {
-      return new Method<>("Discovery.GetPage", GetListedPageRequest.getDefaultInstance(), GetListedPageResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Encounters tells two users, several hours later, that they crossed paths. Both must have opted in. Their phones derive a shared secret token, called a word, over Bluetooth (see geo/meeting and its test vectors), and the server matches the tokens. The server learns no locations, no times more precise than a six-hour period (a part), and nothing about phones that were only detected. <p>The feature is for adults who have consented to the purpose "encounters" (Consents.Give). Withdrawing consent deletes the user's encounters. Background Bluetooth discovery is unreliable, so apps should not promise to detect every encounter. */
-  public static final class Encounters {
-    private Encounters() {}
-
-    /** Encounters.Report submits the tokens that the caller's phone collected during one six-hour period. It is idempotent, and the response does not reveal whether any token matched. <p>It fails with `too_many_encounter_reports` above `encounter_words` tokens per period, and with `encounter_report_too_late` once `encounter_report_time` has passed since the period ended. */
-    public static Method<ReportMeetingsRequest, ReportMeetingsResponse> report() {
-      return new Method<>("Encounters.Report", ReportMeetingsRequest.getDefaultInstance(), ReportMeetingsResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Encounters.List returns a page of the users that the caller has crossed paths with. Both users must still allow SEE_NEARBY. <p>An encounter appears 1 to 6 hours after its period has ended and both phones have reported it, and expires after `encounter_ttl`. The same two users get at most one encounter per week. Users who meet on more than 3 days a week get none unless they are friends. */
-    public static Method<ListEncountersRequest, ListEncountersResponse> list() {
-      return new Method<>("Encounters.List", ListEncountersRequest.getDefaultInstance(), ListEncountersResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Encounters.Wave records that the caller would like to chat with a user from List. That user finds out only if they also wave. After a mutual wave, the two can message each other without a message request. Wave is idempotent, and fails with `encounter_not_found` if the user is not in the caller's list. */
-    public static Method<WaveRequest, WaveResponse> wave() {
-      return new Method<>("Encounters.Wave", WaveRequest.getDefaultInstance(), WaveResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Encounters.Forget removes one of the caller's encounters from both users' lists. It has no effect if the encounter does not exist. */
-    public static Method<ForgetEncounterRequest, ForgetEncounterResponse> forget() {
-      return new Method<>("Encounters.Forget", ForgetEncounterRequest.getDefaultInstance(), ForgetEncounterResponse.getDefaultInstance(), 0, 0, 0);
-    }
-  }
-
-  /** Encryption serves end-to-end encrypted conversations. Their messages are sent with Messages.Send as `content.encrypted`, and read with Messages.History. See the encryption guide. <p>Its methods fail with `chat_not_encrypted` in other conversations. */
-  public static final class Encryption {
-    private Encryption() {}
-
-    /** Encryption.Roster returns the users to encrypt messages for, and the calling device's position in the conversation. */
-    public static Method<RosterRequest, RosterResponse> roster() {
-      return new Method<>("Encryption.Roster", RosterRequest.getDefaultInstance(), RosterResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Encryption.Ack records that the calling device has stored all messages up to a seq, including its own. Once every device of every member has stored a message, the server erases its ciphertext. It fails with `field_invalid` if `seq` is beyond the end of the log, which can happen after a server is restored. */
-    public static Method<AckEncryptedRequest, AckEncryptedResponse> ack() {
-      return new Method<>("Encryption.Ack", AckEncryptedRequest.getDefaultInstance(), AckEncryptedResponse.getDefaultInstance(), 0, 0, 1);
-    }
-
-    /** Encryption.Verify checks that a reported plaintext is what a message contained, and returns its author. It fails with `commitment_mismatch` otherwise. The server does not store the plaintext. */
-    public static Method<VerifyCommitmentRequest, VerifyCommitmentResponse> verify() {
-      return new Method<>("Encryption.Verify", VerifyCommitmentRequest.getDefaultInstance(), VerifyCommitmentResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-  }
-
-  /** Feed merges the posts from the caller's tribes, their own page and the pages they follow. It is strictly chronological, and is computed on each request. To find new content, see Discovery. */
-  public static final class Feed {
-    private Feed() {}
-
-    /** Feed.List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller has muted or hidden. New posts do not shift later pages. */
-    public static Method<ListFeedRequest, ListFeedResponse> list() {
-      return new Method<>("Feed.List", ListFeedRequest.getDefaultInstance(), ListFeedResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Files manages images, voice messages, videos and documents. Upload a file to /v1/uploads, use its ref in a message or profile, and download it from /v1/files/&lt;ref&gt;. See the files guide for examples. */
-  public static final class Files {
-    private Files() {}
-
-    /** Files.Begin starts a resumable upload and returns the file's ref. It is equivalent to POST /v1/uploads. Send the content with PATCH /v1/uploads/&lt;ref&gt;. The file is deleted unless it is completed and used within `upload_ttl`. <p>It fails with `file_too_large` above `max_file_bytes`, with `file_quota_exceeded` above `file_quota_bytes`, and with `too_many_uploads` above `max_uploads`. */
-    public static Method<BeginFileRequest, BeginFileResponse> begin() {
-      return new Method<>("Files.Begin", BeginFileRequest.getDefaultInstance(), BeginFileResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Files.BeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users can call it and upload the file even while they are suspended. */
-    public static Method<BeginAttachmentRequest, BeginAttachmentResponse> beginAttachment() {
-      return new Method<>("Files.BeginAttachment", BeginAttachmentRequest.getDefaultInstance(), BeginAttachmentResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Files.List returns a page of the caller's files, newest first, along with the caller's storage usage and limits. */
-    public static Method<ListFilesRequest, ListFilesResponse> list() {
-      return new Method<>("Files.List", ListFilesRequest.getDefaultInstance(), ListFilesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Files.Delete deletes one of the caller's files or cancels its upload. Messages that contain the file remain, but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the caller's avatar. */
-    public static Method<DeleteFileRequest, DeleteFileResponse> delete() {
-      return new Method<>("Files.Delete", DeleteFileRequest.getDefaultInstance(), DeleteFileResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Files.Link returns a temporary URL that downloads a file without an access token, for use in media players and browser downloads. The URL expires after an hour, or sooner if the caller's token expires or the caller loses access to the file. A server key can access only reported files and tribe covers. <p>HTTP only. */
-    public static Method<LinkFileRequest, LinkFileResponse> link() {
-      return new Method<>("Files.Link", LinkFileRequest.getDefaultInstance(), LinkFileResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Files.Shared returns a page of a conversation's messages that have attachments, newest first. It includes only messages that the caller can read, and omits stickers, link previews and view-once images. */
-    public static Method<SharedFilesRequest, SharedFilesResponse> shared() {
-      return new Method<>("Files.Shared", SharedFilesRequest.getDefaultInstance(), SharedFilesResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Files.Open opens a view-once image, after which the calling device can download it for one minute. Each recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`. */
-    public static Method<OpenOnceRequest, OpenOnceResponse> open() {
-      return new Method<>("Files.Open", OpenOnceRequest.getDefaultInstance(), OpenOnceResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Files.Openable reports whether the caller can still open a view-once image, without opening it. */
-    public static Method<OpenableRequest, OpenableResponse> openable() {
-      return new Method<>("Files.Openable", OpenableRequest.getDefaultInstance(), OpenableResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-  }
-
-  /** EncryptedFiles stores the attachments of encrypted chats for `encrypted_file_ttl`. A file counts toward its uploader's storage, and is deleted with their account. The server does not record who downloaded a file, or which chat it belongs to. */
-  public static final class EncryptedFiles {
-    private EncryptedFiles() {}
-
-    /** EncryptedFiles.Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/&lt;id&gt;. Any signed-in user who knows the ID can then download it from /v1/encrypted-files/&lt;id&gt;. <p>It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's daily upload budget. <p>HTTP only. */
-    public static Method<BeginEncryptedFileRequest, BeginEncryptedFileResponse> begin() {
-      return new Method<>("EncryptedFiles.Begin", BeginEncryptedFileRequest.getDefaultInstance(), BeginEncryptedFileResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** EncryptedFiles.Delete deletes a file or cancels its upload. Deleting a missing file has no effect. <p>HTTP only. */
-    public static Method<DeleteEncryptedFileRequest, DeleteEncryptedFileResponse> delete() {
-      return new Method<>("EncryptedFiles.Delete", DeleteEncryptedFileRequest.getDefaultInstance(), DeleteEncryptedFileResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-  }
-
   /** Folders stores the caller's chat folders and syncs them between devices. A folder is a private, named filter that clients apply to the chat list. */
   public static final class Folders {
     private Folders() {}
@@ -1348,71 +578,6 @@ public final class Api {
     /** Folders.List returns all of the caller's folders in display order. */
     public static Method<ListFoldersRequest, ListFoldersResponse> list() {
       return new Method<>("Folders.List", ListFoldersRequest.getDefaultInstance(), ListFoldersResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Friends manages mutual friendships. Each user chooses whether friend requests are accepted automatically, need approval, or require answers to questions. <p>Changes are asynchronous: a response only confirms that the server received the call, and FriendChanged reports the result, usually within milliseconds. An unanswered request expires after `friend_request_ttl` (7 days by default). The sender is never told that they were declined or blocked; the request appears pending until it expires. */
-  public static final class Friends {
-    private Friends() {}
-
-    /** Friends.Rules returns how a user handles friend requests, and any questions that the sender must answer. Any user may call it, typically before SendRequest. */
-    public static Method<FriendRulesRequest, FriendRulesResponse> rules() {
-      return new Method<>("Friends.Rules", FriendRulesRequest.getDefaultInstance(), FriendRulesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Friends.SetRules sets how the caller handles friend requests. It replaces the previous rule and questions, and deletes the answers in pending requests. For users under 16, AT_ONCE and ANSWER fail with `friend_approval_required`. */
-    public static Method<SetFriendRulesRequest, SetFriendRulesResponse> setRules() {
-      return new Method<>("Friends.SetRules", SetFriendRulesRequest.getDefaultInstance(), SetFriendRulesResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Friends.SendRequest sends a friend request to a user. If that user has already sent one to the caller, it accepts their request instead. It does nothing if the two are friends or the caller's request is still pending. <p>It fails with `friend_requests_disabled` if the user accepts no requests, with `friend_answers_required` if the number of answers is wrong, and with `too_many_friend_requests` after `max_friend_requests` in 24 hours. */
-    public static Method<SendFriendRequest, SendFriendResponse> sendRequest() {
-      return new Method<>("Friends.SendRequest", SendFriendRequest.getDefaultInstance(), SendFriendResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Friends.Accept accepts a friend request sent to the caller. It fails with `request_not_found` if the request was canceled or has expired, and with `too_many_friends` if the caller has reached `max_friends`. */
-    public static Method<AcceptFriendRequest, AcceptFriendResponse> accept() {
-      return new Method<>("Friends.Accept", AcceptFriendRequest.getDefaultInstance(), AcceptFriendResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Friends.Decline declines a friend request without notifying the sender. New requests from the same sender are not delivered until the declined one would have expired. */
-    public static Method<DeclineFriendRequest, DeclineFriendResponse> decline() {
-      return new Method<>("Friends.Decline", DeclineFriendRequest.getDefaultInstance(), DeclineFriendResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Friends.Withdraw cancels a friend request that the caller sent. It does nothing if there is no such request. */
-    public static Method<WithdrawFriendRequest, WithdrawFriendResponse> withdraw() {
-      return new Method<>("Friends.Withdraw", WithdrawFriendRequest.getDefaultInstance(), WithdrawFriendResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Friends.Remove ends a friendship for both users. It does nothing if they are not friends. */
-    public static Method<RemoveFriendRequest, RemoveFriendResponse> remove() {
-      return new Method<>("Friends.Remove", RemoveFriendRequest.getDefaultInstance(), RemoveFriendResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Friends.Tag replaces a friend's star and tags. They are visible only to the caller, and are deleted when the friendship ends. To give a friend a nickname, use Contacts.Save. */
-    public static Method<TagFriendRequest, TagFriendResponse> tag() {
-      return new Method<>("Friends.Tag", TagFriendRequest.getDefaultInstance(), TagFriendResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Friends.List returns a page of the caller's friends. */
-    public static Method<ListFriendsRequest, ListFriendsResponse> list() {
-      return new Method<>("Friends.List", ListFriendsRequest.getDefaultInstance(), ListFriendsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Friends.Requests returns a page of the caller's pending friend requests, both received and sent. */
-    public static Method<ListFriendRequestsRequest, ListFriendRequestsResponse> requests() {
-      return new Method<>("Friends.Requests", ListFriendRequestsRequest.getDefaultInstance(), ListFriendRequestsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Friends.Add makes two users friends without a request. It requires a server key, and ignores the users' friend rules and request limits. It fails with `too_many_friends` if either has reached `max_friends`, and with `friendship_not_allowed` if one has blocked the other, or if only one is a minor. <p>HTTP only. Requires a server key. */
-    public static Method<AddFriendRequest, AddFriendResponse> add() {
-      return new Method<>("Friends.Add", AddFriendRequest.getDefaultInstance(), AddFriendResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
-    }
-
-    /** Friends.Check returns one user's side of a friendship, including what would make Add fail. It requires a server key. <p>HTTP only. Requires a server key. */
-    public static Method<CheckFriendRequest, CheckFriendResponse> check() {
-      return new Method<>("Friends.Check", CheckFriendRequest.getDefaultInstance(), CheckFriendResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 0);
     }
   }
 
@@ -1611,161 +776,6 @@ public final class Api {
     }
   }
 
-  /** Guardians implements parental consent, in tenants that set `guardian_age`. A guardian is an adult who approves a minor's account and chooses the purposes for which the minor's data may be used. Guardians never see the minor's messages, contacts or conversations. <p>In the minor's app, call Invite when Devices.Requirements returns HAVE_GUARDIAN, and display the code as text or as a QR code. Then wait for GuardianChanged, or poll Devices.Requirements if not connected. <p>The guardian signs in to their own account and enters the code. Their app displays the minor (Show) and the optional purposes (Consents.List), and calls Accept. Both users can review the result with List. */
-  public static final class Guardians {
-    private Guardians() {}
-
-    /** Guardians.Invite returns a single-use code for the caller to give to their guardian. Repeated calls return the same code unless `renew` is set. The code expires after 3 days, or earlier if the caller blocks a user or one of their devices is signed out. It fails with `guardian_not_required` if the caller does not need a guardian. */
-    public static Method<InviteGuardianRequest, InviteGuardianResponse> invite() {
-      return new Method<>("Guardians.Invite", InviteGuardianRequest.getDefaultInstance(), InviteGuardianResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Guardians.Show returns the minor who created a code. Any user who has the code may call it. It fails with `guardian_code_invalid` if the code is unknown, used or expired. */
-    public static Method<ShowGuardianCodeRequest, ShowGuardianCodeResponse> show() {
-      return new Method<>("Guardians.Show", ShowGuardianCodeRequest.getDefaultInstance(), ShowGuardianCodeResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Guardians.Accept makes the caller the guardian of the minor who created the code, replacing any previous guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors. */
-    public static Method<AcceptGuardianRequest, AcceptGuardianResponse> accept() {
-      return new Method<>("Guardians.Accept", AcceptGuardianRequest.getDefaultInstance(), AcceptGuardianResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Guardians.List returns the caller's guardian and the minors for whom the caller is the guardian. */
-    public static Method<ListGuardiansRequest, ListGuardiansResponse> list() {
-      return new Method<>("Guardians.List", ListGuardiansRequest.getDefaultInstance(), ListGuardiansResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Guardians.Allow replaces the purposes that a minor may consent to, and withdraws the minor's consent to all others. Only the minor's guardian may call it. */
-    public static Method<AllowWardRequest, AllowWardResponse> allow() {
-      return new Method<>("Guardians.Allow", AllowWardRequest.getDefaultInstance(), AllowWardResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Guardians.Withdraw ends the caller's guardianship of a minor. The minor cannot use the server until they have a new guardian. */
-    public static Method<WithdrawGuardianRequest, WithdrawGuardianResponse> withdraw() {
-      return new Method<>("Guardians.Withdraw", WithdrawGuardianRequest.getDefaultInstance(), WithdrawGuardianResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-  }
-
-  /** Inline lets a user type "&#64;bot query" in any unencrypted chat, and send one of the bot's results. Call Allow once per bot, Query while the user types, and then Prepare and Messages.Send. The server never stores queries or unsent results. */
-  public static final class Inline {
-    private Inline() {}
-
-    /** Inline.Allow records the caller's consent to send queries to a bot. First warn the user that the bot receives what they type. A user can allow 100 bots; beyond that, the oldest consent is revoked. */
-    public static Method<AllowInlineBotRequest, AllowInlineBotResponse> allow() {
-      return new Method<>("Inline.Allow", AllowInlineBotRequest.getDefaultInstance(), AllowInlineBotResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Inline.Revoke withdraws the caller's consent for a bot, and deletes the bot's rating. */
-    public static Method<RevokeInlineBotRequest, RevokeInlineBotResponse> revoke() {
-      return new Method<>("Inline.Revoke", RevokeInlineBotRequest.getDefaultInstance(), RevokeInlineBotResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Inline.List returns the bots that the caller has allowed, and the ones to suggest when a message starts with "&#64;". */
-    public static Method<ListInlineBotsRequest, ListInlineBotsResponse> list() {
-      return new Method<>("Inline.List", ListInlineBotsRequest.getDefaultInstance(), ListInlineBotsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Inline.Query sends a query to a bot, and returns its results. The bot learns the caller's name and username and the type of the chat, but not which chat it is. <p>It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10 seconds, or when the caller's next query replaces it. <p>HTTP only. */
-    public static Method<InlineQueryRequest, InlineQueryResponse> query() {
-      return new Method<>("Inline.Query", InlineQueryRequest.getDefaultInstance(), InlineQueryResponse.getDefaultInstance(), Method.HTTPOnly, 0, 2);
-    }
-
-    /** Inline.Thumbnail returns a result's thumbnail. The server fetches it, so the bot never sees the user's IP address. <p>HTTP only. */
-    public static Method<InlineThumbnailRequest, InlineThumbnailResponse> thumbnail() {
-      return new Method<>("Inline.Thumbnail", InlineThumbnailRequest.getDefaultInstance(), InlineThumbnailResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Inline.Prepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If the result has a file, Prepare stores a copy as one of the caller's files. <p>HTTP only. */
-    public static Method<PrepareInlineResultRequest, InlineMessage> prepare() {
-      return new Method<>("Inline.Prepare", PrepareInlineResultRequest.getDefaultInstance(), InlineMessage.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-  }
-
-  /** Keys is the directory of public keys for end-to-end encryption. Keys are JSON objects in the format of the Matrix client-server API. The server stores them unchanged, and clients verify their signatures. See the encryption guide. <p>An address identifies one key store on one device. It is the store's age recipient ("age1…"), and also the `device_id` in its device keys. */
-  public static final class Keys {
-    private Keys() {}
-
-    /** Keys.Status returns the caller's identity and addresses, and whether the tenant offers encryption. */
-    public static Method<KeyStatusRequest, KeyStatusResponse> status() {
-      return new Method<>("Keys.Status", KeyStatusRequest.getDefaultInstance(), KeyStatusResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Keys.SetIdentity stores the caller's cross-signing keys, and emits KeysChanged. If the caller has a different identity, it fails with `identity_exists` unless `replace` is set. */
-    public static Method<SetIdentityRequest, SetIdentityResponse> setIdentity() {
-      return new Method<>("Keys.SetIdentity", SetIdentityRequest.getDefaultInstance(), SetIdentityResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Keys.Publish registers the calling device's address, and adds one-time keys. It replaces any other address of that device. Call it after every connect, because an address expires after `address_ttl` without a call. It fails with `identity_changed` if `master_key` is not the caller's current one. */
-    public static Method<PublishKeysRequest, PublishKeysResponse> publish() {
-      return new Method<>("Keys.Publish", PublishKeysRequest.getDefaultInstance(), PublishKeysResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Keys.Get returns the identities and device keys of up to 100 users. */
-    public static Method<GetKeysRequest, GetKeysResponse> get() {
-      return new Method<>("Keys.Get", GetKeysRequest.getDefaultInstance(), GetKeysResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Keys.Claim returns a key for starting an Olm session with each of up to 100 addresses. A one-time key is never returned twice. If an address has none left, or the caller claims too often, the result is its fallback key. Addresses without any key are omitted. <p>HTTP only. */
-    public static Method<ClaimKeysRequest, ClaimKeysResponse> claim() {
-      return new Method<>("Keys.Claim", ClaimKeysRequest.getDefaultInstance(), ClaimKeysResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-  }
-
-  /** Mailbox delivers encrypted envelopes to individual devices, in order and at least once. It carries secret chats, and the keys of encrypted conversations. The server does not store who sent an envelope. */
-  public static final class Mailbox {
-    private Mailbox() {}
-
-    /** Mailbox.Send appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an envelope twice. <p>HTTP only. */
-    public static Method<SendEnvelopesRequest, SendEnvelopesResponse> send() {
-      return new Method<>("Mailbox.Send", SendEnvelopesRequest.getDefaultInstance(), SendEnvelopesResponse.getDefaultInstance(), Method.HTTPOnly, 0, 2);
-    }
-
-    /** Mailbox.Read returns the oldest envelopes in the calling device's mailbox. It fails with `address_not_found` unless the device has published `address`. */
-    public static Method<ReadMailboxRequest, ReadMailboxResponse> read() {
-      return new Method<>("Mailbox.Read", ReadMailboxRequest.getDefaultInstance(), ReadMailboxResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Mailbox.Ack deletes the envelopes up to a number. If it fails, call Read again instead of retrying, because a server that is restored from a backup reuses numbers. */
-    public static Method<AckMailboxRequest, AckMailboxResponse> ack() {
-      return new Method<>("Mailbox.Ack", AckMailboxRequest.getDefaultInstance(), AckMailboxResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Mailbox.Pass returns a token that lets another user send envelopes to the calling device, regardless of the caller's privacy rules. Blocks and the rules for minors still apply. Nothing is stored. */
-    public static Method<MailboxPassRequest, MailboxPassResponse> pass() {
-      return new Method<>("Mailbox.Pass", MailboxPassRequest.getDefaultInstance(), MailboxPassResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Live shares a user's live location with a conversation for a chosen duration. Sharing starts with a message whose content is `live`. The message contains no coordinates, because it stays in the history. Positions are sent as signals; only the latest is stored, and it is deleted when sharing ends. <p>Positions are visible only to users who have been members since before sharing started, and whom the sender's SEE_LIVE privacy rule allows. */
-  public static final class Live {
-    private Live() {}
-
-    /** Live.Start posts a live location message and ends the caller's previous live location in the conversation. It works in direct conversations and in groups of up to 200 members. The caller must be allowed to send messages. <p>It fails with `live_location_consent_required` until the caller consents to the purpose "live_location" (Consents.Give). A user can share in 10 conversations at once (`too_many_live_locations`), and a conversation can have 20 live locations (`too_many_live_locations_in_chat`). */
-    public static Method<StartLiveRequest, StartLiveResponse> start() {
-      return new Method<>("Live.Start", StartLiveRequest.getDefaultInstance(), StartLiveResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Live.Move updates the caller's position and sends LiveMoved. Call it every 10 seconds if the user has moved at least 10 meters, and every 60 seconds otherwise. A call within 5 seconds of the previous one succeeds but has no effect. <p>Only the device that called Start may call it (`location_on_other_device`). Stop sending updates when it fails with `live_location_ended`. */
-    public static Method<MoveLiveRequest, MoveLiveResponse> move() {
-      return new Method<>("Live.Move", MoveLiveRequest.getDefaultInstance(), MoveLiveResponse.getDefaultInstance(), 0, 0, 1);
-    }
-
-    /** Live.Stop ends the caller's live location. Any of the caller's devices may call it, and it succeeds even if sharing has already ended. */
-    public static Method<StopLiveRequest, StopLiveResponse> stop() {
-      return new Method<>("Live.Stop", StopLiveRequest.getDefaultInstance(), StopLiveResponse.getDefaultInstance(), Method.Always, 2, 1);
-    }
-
-    /** Live.List returns a conversation's active live locations. The caller must be a member. Treat any live location that is not listed as ended. Signals can be lost, so call List after every reconnect, and once a minute while a live location is on screen. */
-    public static Method<ListLiveRequest, ListLiveResponse> list() {
-      return new Method<>("Live.List", ListLiveRequest.getDefaultInstance(), ListLiveResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Live.Own lists the conversations in which the caller is sharing a live location. */
-    public static Method<OwnLiveRequest, OwnLiveResponse> own() {
-      return new Method<>("Live.Own", OwnLiveRequest.getDefaultInstance(), OwnLiveResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
   /** Modes manages per-conversation privacy settings: discreet mode and content protection. To hide a conversation from the chat list, use Dialogs.SetHidden. */
   public static final class Modes {
     private Modes() {}
@@ -1778,451 +788,6 @@ public final class Api {
     /** Modes.SetProtected turns content protection on or off, and emits ProtectionChanged. Messages in a protected conversation cannot be forwarded, but existing copies are kept. In a group or channel, the caller needs the CHANGE_SETTINGS right. <p>In a direct conversation, each user has their own setting, and protection applies while either is on. The caller's setting does not affect a peer who has not replied yet or had already blocked the caller. */
     public static Method<SetProtectedRequest, SetProtectedResponse> setProtected() {
       return new Method<>("Modes.SetProtected", SetProtectedRequest.getDefaultInstance(), SetProtectedResponse.getDefaultInstance(), 0, 2, 1);
-    }
-  }
-
-  /** Interests manages the tags that Nearby.Find uses to rank users by what they have in common with the caller. Users cannot list each other's tags. However, nearby users see which tags they share, so a tag can be discovered by guessing it. */
-  public static final class Interests {
-    private Interests() {}
-
-    /** Interests.Set replaces the caller's tags. Unless the list is empty, the caller must be an adult who has consented to the purpose "interests" (`interests_consent_required`). To limit guessing, a user can add only `interests_per_day` tags per day (`interests_daily_limit`). */
-    public static Method<SetInterestsRequest, SetInterestsResponse> set() {
-      return new Method<>("Interests.Set", SetInterestsRequest.getDefaultInstance(), SetInterestsResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Interests.Pause turns interest matching off or back on. While it is paused, the caller's tags are kept but not used, and the caller's Nearby.Find results are sorted by distance. */
-    public static Method<PauseInterestsRequest, PauseInterestsResponse> pause() {
-      return new Method<>("Interests.Pause", PauseInterestsRequest.getDefaultInstance(), PauseInterestsResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Interests.Get returns the caller's tags and whether matching is paused. */
-    public static Method<GetInterestsRequest, GetInterestsResponse> get() {
-      return new Method<>("Interests.Get", GetInterestsRequest.getDefaultInstance(), GetInterestsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Nearby lets users who opt in see other users in the same region. It reveals only a user's coarse area, not their position within it or the exact time at which they entered it. <p>The server never receives coordinates. The app converts each location fix to an H3 cell of resolution 8, or as coarse as 5 for an imprecise fix. It must report the same cell whenever the user is at the same place (see geo.Stays and its test vectors). Otherwise, switching between cells could reveal a home near a cell border. */
-  public static final class Nearby {
-    private Nearby() {}
-
-    /** Nearby.Show makes the caller visible to nearby users, immediately and for a limited time. Call it only at the user's request; calling it automatically on entering a cell would reveal when the user crossed the border. <p>The caller must be an adult (`nearby_adults_only`) who has consented to the purpose "nearby" (`nearby_consent_required`). Calls that set a cell are limited by `nearby_shows_per_day` (`nearby_daily_limit`). */
-    public static Method<ShowNearbyRequest, ShowNearbyResponse> show() {
-      return new Method<>("Nearby.Show", ShowNearbyRequest.getDefaultInstance(), ShowNearbyResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Nearby.Move reports that the caller is in a new cell. Other users see the change at the caller's next scheduled update, which runs every 15 minutes for the smallest areas and up to every 2 hours for districts. <p>Only the device that called Show may call it (`location_on_other_device`). It fails with `nearby_sharing_ended` if the caller is not visible. */
-    public static Method<MoveNearbyRequest, MoveNearbyResponse> move() {
-      return new Method<>("Nearby.Move", MoveNearbyRequest.getDefaultInstance(), MoveNearbyResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Nearby.Hide immediately removes the caller from all nearby results. It has no effect if the caller is already hidden. */
-    public static Method<HideNearbyRequest, HideNearbyResponse> hide() {
-      return new Method<>("Nearby.Hide", HideNearbyRequest.getDefaultInstance(), HideNearbyResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Nearby.State reports whether the caller is visible to nearby users, and in which area. */
-    public static Method<NearbyStateRequest, NearbyStateResponse> state() {
-      return new Method<>("Nearby.State", NearbyStateRequest.getDefaultInstance(), NearbyStateResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Nearby.Find returns a page of the visible users around the caller's area. The caller must also be visible (`nearby_visibility_required`), and both users must allow SEE_NEARBY. Results are capped at `nearby_people`, so in a crowded area one user may see another without being seen. The caller's stored filters apply after this cap (see SetFilters). */
-    public static Method<FindNearbyRequest, FindNearbyResponse> find() {
-      return new Method<>("Nearby.Find", FindNearbyRequest.getDefaultInstance(), FindNearbyResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Nearby.Recheck reports which users on a page of Find are no longer listed, for example because they have hidden. Call it every few seconds while the list is on screen; it runs no search and uses no daily quota. It fails with `nearby_list_expired` after the caller's area or duration changes. */
-    public static Method<RecheckNearbyRequest, RecheckNearbyResponse> recheck() {
-      return new Method<>("Nearby.Recheck", RecheckNearbyRequest.getDefaultInstance(), RecheckNearbyResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Nearby.SetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn. */
-    public static Method<SetNearbyFiltersRequest, SetNearbyFiltersResponse> setFilters() {
-      return new Method<>("Nearby.SetFilters", SetNearbyFiltersRequest.getDefaultInstance(), SetNearbyFiltersResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Nearby.GetFilters returns the caller's filters. */
-    public static Method<GetNearbyFiltersRequest, GetNearbyFiltersResponse> getFilters() {
-      return new Method<>("Nearby.GetFilters", GetNearbyFiltersRequest.getDefaultInstance(), GetNearbyFiltersResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Pages lets users follow each other. A page is a conversation in which one user posts for their followers. It is created when its owner first opens it or another user follows them. Followers are members of the page: it appears in their chat list, and supports the same message operations as a channel. They cannot see each other in the conversation. <p>The FOLLOW action in Privacy controls who can follow a user. If a follow request is ignored or declined, or its sender is blocked, it continues to look pending to the sender. */
-  public static final class Pages {
-    private Pages() {}
-
-    /** Pages.Open returns the ID of the caller's page, creating the page if necessary. */
-    public static Method<OpenPageRequest, OpenPageResponse> open() {
-      return new Method<>("Pages.Open", OpenPageRequest.getDefaultInstance(), OpenPageResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Pages.Get reports whether the caller follows a user or has requested to. */
-    public static Method<GetPageRequest, GetPageResponse> get() {
-      return new Method<>("Pages.Get", GetPageRequest.getDefaultInstance(), GetPageResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Pages.Follow makes the caller a follower of a user, or sends a follow request if the user's privacy settings require approval. A removed follower always needs approval. It does nothing if the caller already follows the user. <p>Requests count toward `max_requests_per_day` (`daily_follow_request_limit_reached`). It fails with `cannot_follow_blocked_user` if the caller has blocked the user. */
-    public static Method<FollowRequest, FollowResponse> follow() {
-      return new Method<>("Pages.Follow", FollowRequest.getDefaultInstance(), FollowResponse.getDefaultInstance(), 0, 1, 3);
-    }
-
-    /** Pages.Unfollow stops following a user, or cancels the caller's follow request. It is idempotent. */
-    public static Method<UnfollowRequest, UnfollowResponse> unfollow() {
-      return new Method<>("Pages.Unfollow", UnfollowRequest.getDefaultInstance(), UnfollowResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Pages.Requests lists the pending requests to follow the caller. */
-    public static Method<ListFollowRequestsRequest, ListFollowRequestsResponse> requests() {
-      return new Method<>("Pages.Requests", ListFollowRequestsRequest.getDefaultInstance(), ListFollowRequestsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Pages.Accept approves a request to follow the caller. It fails with `request_not_found` if the request is no longer pending. */
-    public static Method<AcceptFollowerRequest, AcceptFollowerResponse> accept() {
-      return new Method<>("Pages.Accept", AcceptFollowerRequest.getDefaultInstance(), AcceptFollowerResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Pages.Decline declines a request to follow the caller, without notifying the sender. Later requests from that user are silently dropped. */
-    public static Method<DeclineFollowerRequest, DeclineFollowerResponse> decline() {
-      return new Method<>("Pages.Decline", DeclineFollowerRequest.getDefaultInstance(), DeclineFollowerResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Pages.Remove removes one of the caller's followers. The page disappears from that user's chat list. */
-    public static Method<RemoveFollowerRequest, RemoveFollowerResponse> remove() {
-      return new Method<>("Pages.Remove", RemoveFollowerRequest.getDefaultInstance(), RemoveFollowerResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Pages.Followers lists a user's followers. It fails with `follows_hidden` unless the user's SEE_FOLLOWS privacy setting allows the caller. In another user's list, followers who hide their own follows are omitted, so a page of results can be short or empty. */
-    public static Method<ListFollowersRequest, ListFollowersResponse> followers() {
-      return new Method<>("Pages.Followers", ListFollowersRequest.getDefaultInstance(), ListFollowersResponse.getDefaultInstance(), Method.Query, 0, 2);
-    }
-
-    /** Pages.Followed lists the users that a user follows. The privacy rules of Followers apply. */
-    public static Method<ListFollowedRequest, ListFollowedResponse> followed() {
-      return new Method<>("Pages.Followed", ListFollowedRequest.getDefaultInstance(), ListFollowedResponse.getDefaultInstance(), Method.Query, 0, 2);
-    }
-  }
-
-  /** Payments lets users pay the invoices of bots. Call Form, Begin and Checkout, open the provider's page, and poll GetOrder for the result. Card data goes only to the provider, and money only to the seller. */
-  public static final class Payments {
-    private Payments() {}
-
-    /** Payments.Form returns an invoice with its payment provider and the caller's saved details. */
-    public static Method<PaymentFormRequest, PaymentFormResponse> form() {
-      return new Method<>("Payments.Form", PaymentFormRequest.getDefaultInstance(), PaymentFormResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Payments.Begin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the address to the bot, which has 10 seconds to offer shipping options. */
-    public static Method<BeginPaymentRequest, BeginPaymentResponse> begin() {
-      return new Method<>("Payments.Begin", BeginPaymentRequest.getDefaultInstance(), BeginPaymentResponse.getDefaultInstance(), 0, 0, 1);
-    }
-
-    /** Payments.Checkout returns the provider's page for an order that is READY. The page is valid for 30 minutes, and a retry returns the same page. <p>HTTP only. */
-    public static Method<PaymentCheckoutRequest, PaymentCheckoutResponse> checkout() {
-      return new Method<>("Payments.Checkout", PaymentCheckoutRequest.getDefaultInstance(), PaymentCheckoutResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Payments.GetOrder returns one of the caller's orders. An order is deleted 24 hours after it ends. */
-    public static Method<GetPaymentOrderRequest, GetPaymentOrderResponse> getOrder() {
-      return new Method<>("Payments.GetOrder", GetPaymentOrderRequest.getDefaultInstance(), GetPaymentOrderResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Payments.Saved returns the caller's saved details, and the providers that may store their cards. */
-    public static Method<SavedPaymentDataRequest, SavedPaymentDataResponse> saved() {
-      return new Method<>("Payments.Saved", SavedPaymentDataRequest.getDefaultInstance(), SavedPaymentDataResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Payments.Forget deletes the caller's saved details, cancels their unpaid orders, and asks each provider to delete their cards. Saved shows the progress. */
-    public static Method<ForgetPaymentDataRequest, ForgetPaymentDataResponse> forget() {
-      return new Method<>("Payments.Forget", ForgetPaymentDataRequest.getDefaultInstance(), ForgetPaymentDataResponse.getDefaultInstance(), Method.Always, 0, 0);
-    }
-
-    /** Payments.SetProvider connects the caller's bot to a Stripe account. An empty key disconnects it. */
-    public static Method<SetPaymentProviderRequest, PaymentProviderInfo> setProvider() {
-      return new Method<>("Payments.SetProvider", SetPaymentProviderRequest.getDefaultInstance(), PaymentProviderInfo.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Payments.GetProvider returns the payment settings of the caller's bot, without its secrets. */
-    public static Method<GetPaymentProviderRequest, PaymentProviderInfo> getProvider() {
-      return new Method<>("Payments.GetProvider", GetPaymentProviderRequest.getDefaultInstance(), PaymentProviderInfo.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Pins manages a conversation's pinned messages, which are shared by all members. */
-  public static final class Pins {
-    private Pins() {}
-
-    /** Pins.Pin pins a message and emits Pinned. The caller needs the PIN right, which both users of a direct conversation have. Pinning a message again has no effect. It fails with `too_many_pins` beyond `max_pins`. */
-    public static Method<PinRequest, PinResponse> pin() {
-      return new Method<>("Pins.Pin", PinRequest.getDefaultInstance(), PinResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Pins.Unpin unpins one message or all messages, and emits Unpinned. The caller needs the PIN right. */
-    public static Method<UnpinRequest, UnpinResponse> unpin() {
-      return new Method<>("Pins.Unpin", UnpinRequest.getDefaultInstance(), UnpinResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Pins.List returns the pinned messages that the caller can see, newest message first. Current and former members can call it. */
-    public static Method<ListPinsRequest, ListPinsResponse> list() {
-      return new Method<>("Pins.List", ListPinsRequest.getDefaultInstance(), ListPinsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-  }
-
-  /** Places are open groups and channels that an admin has put on the map. Their coordinates are exact and public. Users can preview a place with Groups.Get and join it with Groups.Join. Only adults can use the map. */
-  public static final class Places {
-    private Places() {}
-
-    /** Places.Put adds a group or channel to the map, or moves it. The caller must be an admin. Anyone must be able to join the conversation (`place_not_open`), and a group must have `history_hidden` set (`place_history_visible`). The place counts toward the caller's `places_per_person` limit (`too_many_places`), but other users cannot see who added it. <p>The place is removed if any of these conditions stops holding, if the caller loses access to the map, or if the conversation is dissolved. It is never restored automatically. Clients should show members that their group is on the map. */
-    public static Method<PutPlaceRequest, PutPlaceResponse> put() {
-      return new Method<>("Places.Put", PutPlaceRequest.getDefaultInstance(), PutPlaceResponse.getDefaultInstance(), 0, 1, 2);
-    }
-
-    /** Places.Remove takes a conversation off the map. Any admin may call it. It has no effect if the conversation is not on the map. */
-    public static Method<RemovePlaceRequest, RemovePlaceResponse> remove() {
-      return new Method<>("Places.Remove", RemovePlaceRequest.getDefaultInstance(), RemovePlaceResponse.getDefaultInstance(), 0, 1, 2);
-    }
-
-    /** Places.Get returns a conversation's location. It is available to members and to any user who can use the map. */
-    public static Method<GetPlaceRequest, GetPlaceResponse> get() {
-      return new Method<>("Places.Get", GetPlaceRequest.getDefaultInstance(), GetPlaceResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Places.Around returns a page of the places in a district. The caller must be an adult (`places_adults_only`), but does not need to be visible in Nearby. To find the closest places without revealing an exact position, query the user's district and its neighbors, then sort by distance on the device. */
-    public static Method<AroundPlacesRequest, AroundPlacesResponse> around() {
-      return new Method<>("Places.Around", AroundPlacesRequest.getDefaultInstance(), AroundPlacesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Places.Own lists the conversations that the caller has put on the map. It fails with `places_disabled` or `places_adults_only` if the caller cannot use the map. */
-    public static Method<OwnPlacesRequest, OwnPlacesResponse> own() {
-      return new Method<>("Places.Own", OwnPlacesRequest.getDefaultInstance(), OwnPlacesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Posts are the messages of a tribe or a user's page. Publish a post with Messages.Send or Polls.Create, and set its audience in `readers`. Posts can be edited, deleted and pinned like any message. A like is the reaction "❤" (see Reactions.React). <p>Access is checked on every read. A post is hidden if its author or the reader has blocked the other, except that tribe moderators can read every post addressed to the whole tribe. For this reason, tribe members receive a Stub event instead of the post, and fetch the post with List or Get. */
-  public static final class Posts {
-    private Posts() {}
-
-    /** Posts.List returns the posts in a tribe or on a page that the caller can read, newest first. */
-    public static Method<ListPostsRequest, ListPostsResponse> list() {
-      return new Method<>("Posts.List", ListPostsRequest.getDefaultInstance(), ListPostsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Posts.OfPerson lists the posts on a user's page. It works like List, but takes a user ID instead of the page's ID. */
-    public static Method<PostsOfPersonRequest, ListPostsResponse> ofPerson() {
-      return new Method<>("Posts.OfPerson", PostsOfPersonRequest.getDefaultInstance(), ListPostsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Posts.Get returns a post. It fails with `post_not_found` if the post does not exist or the caller cannot read it. */
-    public static Method<GetPostRequest, GetPostResponse> get() {
-      return new Method<>("Posts.Get", GetPostRequest.getDefaultInstance(), GetPostResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Posts.Audience returns the audiences that the caller can choose for a new post, and the size of each. Clients should show this before the user publishes. */
-    public static Method<PostAudienceRequest, PostAudienceResponse> audience() {
-      return new Method<>("Posts.Audience", PostAudienceRequest.getDefaultInstance(), PostAudienceResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Posts.Change updates a post's audience, or turns its comments on or off. Only the author can change the audience, which cannot be widened once the post has comments. The author and moderators can turn comments off. If a moderator did so, only a moderator can turn them back on. */
-    public static Method<ChangePostRequest, ChangePostResponse> change() {
-      return new Method<>("Posts.Change", ChangePostRequest.getDefaultInstance(), ChangePostResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Posts.View records that the caller has seen up to 20 posts. Each user, member or not, is counted once per post. <p>Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is counted if the caller has turned off read receipts, globally or for this conversation, or has blocked the user who added them. */
-    public static Method<ViewPostsRequest, ViewPostsResponse> view() {
-      return new Method<>("Posts.View", ViewPostsRequest.getDefaultInstance(), ViewPostsResponse.getDefaultInstance(), 0, 0, 1);
-    }
-  }
-
-  /** Presence manages users' status text and last-seen time, which People.Get returns. Whether a user is currently online is tracked in memory and never stored. */
-  public static final class Presence {
-    private Presence() {}
-
-    /** Presence.SetStatus sets the status text that is shown with the caller's presence, and sends StatusChanged to the caller's devices. It fails with `status_too_long` beyond `max_status_chars`. */
-    public static Method<SetStatusRequest, SetStatusResponse> setStatus() {
-      return new Method<>("Presence.SetStatus", SetStatusRequest.getDefaultInstance(), SetStatusResponse.getDefaultInstance(), 0, 1, 0);
-    }
-  }
-
-  /** Previews creates link previews. The server fetches a page for the sender, who attaches the result to a message as `text.preview`. Readers get the preview from this server, and never contact the site. */
-  public static final class Previews {
-    private Previews() {}
-
-    /** Previews.Fetch returns the title, description and image of a web page. The image is stored as one of the caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each limited to 5 seconds, 2 MiB and 3 redirects. <p>It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with `too_many_link_previews` beyond 30 calls per minute, or 3 at once. <p>HTTP only. */
-    public static Method<FetchPreviewRequest, FetchPreviewResponse> fetch() {
-      return new Method<>("Previews.Fetch", FetchPreviewRequest.getDefaultInstance(), FetchPreviewResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
-    }
-
-    /** Previews.Set adds or removes the preview of one of the caller's text messages. It emits MessageEdited, but does not change `edited_at`. Use it when a message is sent before Fetch returns. <p>A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a minute after the message was sent or edited. */
-    public static Method<SetPreviewRequest, SetPreviewResponse> set() {
-      return new Method<>("Previews.Set", SetPreviewRequest.getDefaultInstance(), SetPreviewResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Previews.Settings reports whether the server fetches previews for the caller. */
-    public static Method<PreviewSettingsRequest, PreviewSettingsResponse> settings() {
-      return new Method<>("Previews.Settings", PreviewSettingsRequest.getDefaultInstance(), PreviewSettingsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Previews.SetEnabled turns Fetch on or off for all of the caller's devices. The caller still sees the previews that other users send. */
-    public static Method<SetPreviewsEnabledRequest, SetPreviewsEnabledResponse> setEnabled() {
-      return new Method<>("Previews.SetEnabled", SetPreviewsEnabledRequest.getDefaultInstance(), SetPreviewsEnabledResponse.getDefaultInstance(), 0, 1, 0);
-    }
-  }
-
-  /** Privacy manages the caller's privacy settings and blocked users. Each action, such as seeing the caller's bio or messaging them, has an audience and optional per-user exceptions. Changes take effect immediately, including for users who are viewing the caller's card. */
-  public static final class Privacy {
-    private Privacy() {}
-
-    /** Privacy.Get returns the caller's privacy setting for every action. */
-    public static Method<GetPrivacyRequest, GetPrivacyResponse> get() {
-      return new Method<>("Privacy.Get", GetPrivacyRequest.getDefaultInstance(), GetPrivacyResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Privacy.Set sets the audience for an action, and keeps its exceptions. For users under 16, an audience wider than CONTACTS fails with `audience_restricted_for_minors`. */
-    public static Method<SetPrivacyRequest, SetPrivacyResponse> set() {
-      return new Method<>("Privacy.Set", SetPrivacyRequest.getDefaultInstance(), SetPrivacyResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Privacy.SetException allows or denies an action for specific users regardless of its audience, or removes such exceptions. One call atomically changes up to `max_privacy_changes` users. It fails with `too_many_privacy_exceptions` if the action would exceed `max_privacy_exceptions`. */
-    public static Method<SetPrivacyExceptionRequest, SetPrivacyExceptionResponse> setException() {
-      return new Method<>("Privacy.SetException", SetPrivacyExceptionRequest.getDefaultInstance(), SetPrivacyExceptionResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Privacy.Exceptions returns a page of the caller's exceptions for an action. */
-    public static Method<PrivacyExceptionsRequest, PrivacyExceptionsResponse> exceptions() {
-      return new Method<>("Privacy.Exceptions", PrivacyExceptionsRequest.getDefaultInstance(), PrivacyExceptionsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Privacy.Explain returns which actions the caller's settings allow for a user or audience, and the rule behind each decision. */
-    public static Method<ExplainPrivacyRequest, ExplainPrivacyResponse> explain() {
-      return new Method<>("Privacy.Explain", ExplainPrivacyRequest.getDefaultInstance(), ExplainPrivacyResponse.getDefaultInstance(), Method.Query, 0, 3);
-    }
-
-    /** Privacy.Block blocks a user without notifying them, and ends any friendship with them. Existing messages stay readable for both users, but if the blocked user edits a message, its content is hidden from the caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached `max_blocked`. */
-    public static Method<BlockRequest, BlockResponse> block() {
-      return new Method<>("Privacy.Block", BlockRequest.getDefaultInstance(), BlockResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Privacy.Unblock unblocks a user. It is idempotent, and fails with `too_many_unblocks` after `max_blocked` unblocks in a day. */
-    public static Method<UnblockRequest, UnblockResponse> unblock() {
-      return new Method<>("Privacy.Unblock", UnblockRequest.getDefaultInstance(), UnblockResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Privacy.Blocked returns a page of the users that the caller has blocked. */
-    public static Method<ListBlockedRequest, ListBlockedResponse> blocked() {
-      return new Method<>("Privacy.Blocked", ListBlockedRequest.getDefaultInstance(), ListBlockedResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Profiles manages the caller's profile and username. Use People.Get to read a profile. */
-  public static final class Profiles {
-    private Profiles() {}
-
-    /** Profiles.Change updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`). */
-    public static Method<ChangeProfileRequest, ChangeProfileResponse> change() {
-      return new Method<>("Profiles.Change", ChangeProfileRequest.getDefaultInstance(), ChangeProfileResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Profiles.ClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive. Unless `relaxed_usernames` is set, they have 5 to 32 letters, digits and underscores, and start with a letter. It fails with `username_taken` if another user or a public chat has the username. */
-    public static Method<ClaimNameRequest, ClaimNameResponse> claimName() {
-      return new Method<>("Profiles.ClaimName", ClaimNameRequest.getDefaultInstance(), ClaimNameResponse.getDefaultInstance(), 0, 2, 0);
-    }
-
-    /** Profiles.DropName removes the caller's username. The username stays reserved for the caller for 30 minutes, after which anyone can claim it. */
-    public static Method<DropNameRequest, DropNameResponse> dropName() {
-      return new Method<>("Profiles.DropName", DropNameRequest.getDefaultInstance(), DropNameResponse.getDefaultInstance(), 0, 2, 0);
-    }
-
-    /** Profiles.Find returns the ID of the user or public chat with a username. Any user may call it. It fails with `username_not_found` if the username is unused, or if it belongs to a minor and the caller is an adult stranger. */
-    public static Method<FindNameRequest, FindNameResponse> find() {
-      return new Method<>("Profiles.Find", FindNameRequest.getDefaultInstance(), FindNameResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Push sends notifications to a user's devices while the user is not using the app. <p>To set it up, obtain the user's consent to the purpose `push` (Consents.Give), get a token from the platform, and call Register. Call Register again each time the app starts. In a browser, subscribe with the `vapid_key` that Get returns. The device then receives each PushNotification as JSON. A message is pushed if it is still unread after 3 seconds, unless the app is in the foreground on one of the user's devices (SetForeground). <p>Web Push endpoints must be public HTTPS URLs. For testing, set `insecure_endpoints = true` in [tenants.&lt;name&gt;.push] to allow URLs such as http://127.0.0.1:8099/x, and `wait = "100ms"` to shorten the delay. */
-  public static final class Push {
-    private Push() {}
-
-    /** Push.Get returns the supported push providers, the caller's notification settings, and whether the calling device is registered. */
-    public static Method<GetPushRequest, GetPushResponse> get() {
-      return new Method<>("Push.Get", GetPushRequest.getDefaultInstance(), GetPushResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Push.Register stores a push token for the calling device, replacing any previous token. It fails with `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if the provider is not configured. <p>The token is deleted when:   - the device signs in again, is signed out or is forgotten   - another device or account registers the same token   - the user withdraws consent   - the provider reports that the token is invalid   - it has not been registered again within `push_token_ttl` (270 days by default) */
-    public static Method<RegisterPushRequest, RegisterPushResponse> register() {
-      return new Method<>("Push.Register", RegisterPushRequest.getDefaultInstance(), RegisterPushResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Push.Unregister deletes the calling device's push token, if it has one. */
-    public static Method<UnregisterPushRequest, UnregisterPushResponse> unregister() {
-      return new Method<>("Push.Unregister", UnregisterPushRequest.getDefaultInstance(), UnregisterPushResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-
-    /** Push.SetSettings replaces the caller's notification settings, which apply to all of the caller's devices. To mute a single conversation, use Dialogs.SetMuted. */
-    public static Method<SetPushSettingsRequest, SetPushSettingsResponse> setSettings() {
-      return new Method<>("Push.SetSettings", SetPushSettingsRequest.getDefaultInstance(), SetPushSettingsResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Push.SetForeground reports whether the app is in the foreground on this device. Call it whenever the app is shown or hidden, and every 45 seconds while it is shown, even on a device without a push token. <p>After `foreground: true`, notifications for all of the user's devices are held for up to a minute. The next call discards them, since the user was active. If there is no further call, or the user goes offline, they are delivered. <p>Each call also retracts notifications for messages that the user has read from the user's other devices. Browsers are excluded, because they penalize pushes that display nothing. The app must clear notifications on the calling device itself. */
-    public static Method<SetForegroundRequest, SetForegroundResponse> setForeground() {
-      return new Method<>("Push.SetForeground", SetForegroundRequest.getDefaultInstance(), SetForegroundResponse.getDefaultInstance(), 0, 0, 0);
-    }
-
-    /** Push.SetNotifyAll sets whether the caller is notified of every message in a large conversation. By default, large conversations push only mentions. The caller must be a member. */
-    public static Method<SetNotifyAllRequest, SetNotifyAllResponse> setNotifyAll() {
-      return new Method<>("Push.SetNotifyAll", SetNotifyAllRequest.getDefaultInstance(), SetNotifyAllResponse.getDefaultInstance(), 0, 1, 2);
-    }
-
-    /** Push.GetNotifyAll returns the caller's SetNotifyAll setting for a conversation. */
-    public static Method<GetNotifyAllRequest, GetNotifyAllResponse> getNotifyAll() {
-      return new Method<>("Push.GetNotifyAll", GetNotifyAllRequest.getDefaultInstance(), GetNotifyAllResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-  }
-
-  /** Reactions manages emoji reactions to messages, and likes on posts and comments. */
-  public static final class Reactions {
-    private Reactions() {}
-
-    /** Reactions.React replaces the caller's reactions to a message. It emits Reacted, except in a tribe. The caller needs the REACT right, but any member can remove all of their reactions. Tribe posts and comments accept only a like (❤️). <p>It fails with `too_many_reactions` beyond `max_reactions_by_user`, and with `too_many_distinct_reactions` beyond `max_reactions_by_message`. */
-    public static Method<ReactRequest, ReactResponse> react() {
-      return new Method<>("Reactions.React", ReactRequest.getDefaultInstance(), ReactResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Reactions.List returns the reaction counts and the caller's own reactions for up to `history_page` messages. Current and former members can call it. */
-    public static Method<ListReactionsRequest, ListReactionsResponse> list() {
-      return new Method<>("Reactions.List", ListReactionsRequest.getDefaultInstance(), ListReactionsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Reactions.Actors returns a page of the users who reacted to a message. In a channel, only admins can call it (`subscribers_hidden`), and in a tribe, only the post's author (`post_reactors_hidden`). It is not available for comments (`comment_reactors_hidden`). */
-    public static Method<ReactionActorsRequest, ReactionActorsResponse> actors() {
-      return new Method<>("Reactions.Actors", ReactionActorsRequest.getDefaultInstance(), ReactionActorsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-  }
-
-  /** Reminders notifies the caller about a message at a time of their choice. Reminders are private, and store only a reference to the message. */
-  public static final class Reminders {
-    private Reminders() {}
-
-    /** Reminders.Set creates or reschedules a reminder for a message that the caller can read. When it is due, the caller's devices receive one ReminderDue event and a push notification. It fails with `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be deleted first. */
-    public static Method<SetReminderRequest, SetReminderResponse> set() {
-      return new Method<>("Reminders.Set", SetReminderRequest.getDefaultInstance(), SetReminderResponse.getDefaultInstance(), 0, 1, 2);
-    }
-
-    /** Reminders.Cancel deletes one of the caller's reminders, whether pending or due. It succeeds even if the reminder does not exist. */
-    public static Method<CancelReminderRequest, CancelReminderResponse> cancel() {
-      return new Method<>("Reminders.Cancel", CancelReminderRequest.getDefaultInstance(), CancelReminderResponse.getDefaultInstance(), 0, 1, 2);
-    }
-
-    /** Reminders.List returns all of the caller's reminders, earliest first. Due reminders are kept for `reminder_ttl`. */
-    public static Method<ListRemindersRequest, ListRemindersResponse> list() {
-      return new Method<>("Reminders.List", ListRemindersRequest.getDefaultInstance(), ListRemindersResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-  }
-
-  /** Reports lets users report abuse. All reports about one item form a case, which a tribe's moderators or the tenant's staff decide with the Cases service. See the reports guide. */
-  public static final class Reports {
-    private Reports() {}
-
-    /** Reports.Send reports a message, post, comment, album item, conversation or user that the caller can see, and copies it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not told who sent the report. <p>A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`). */
-    public static Method<SendReportRequest, SendReportResponse> send() {
-      return new Method<>("Reports.Send", SendReportRequest.getDefaultInstance(), SendReportResponse.getDefaultInstance(), 0, 2, 1);
     }
   }
 
@@ -2296,31 +861,6 @@ public final class Api {
     }
   }
 
-  /** Sanctions shows users the measures that moderators have taken against them, and lets them appeal. Moderators impose a sanction with Cases.Decide. See the sanctions guide. */
-  public static final class Sanctions {
-    private Sanctions() {}
-
-    /** Sanctions.List returns the caller's sanctions: active ones first, then newest first. It never identifies a reporter or a reviewer. */
-    public static Method<ListSanctionsRequest, ListSanctionsResponse> list() {
-      return new Method<>("Sanctions.List", ListSanctionsRequest.getDefaultInstance(), ListSanctionsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Sanctions.Appeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision. */
-    public static Method<AppealSanctionRequest, AppealSanctionResponse> appeal() {
-      return new Method<>("Sanctions.Appeal", AppealSanctionRequest.getDefaultInstance(), AppealSanctionResponse.getDefaultInstance(), Method.Always, 2, 0);
-    }
-
-    /** Sanctions.History lists the sanctions of the user that a case is about. The case must be in the moderation queue, and the caller must have claimed it. */
-    public static Method<SanctionHistoryRequest, ListSanctionsResponse> history() {
-      return new Method<>("Sanctions.History", SanctionHistoryRequest.getDefaultInstance(), ListSanctionsResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Sanctions.Lift undoes one of the sanctions that History returns, without an appeal. The case can be closed. */
-    public static Method<LiftSanctionRequest, LiftSanctionResponse> lift() {
-      return new Method<>("Sanctions.Lift", LiftSanctionRequest.getDefaultInstance(), LiftSanctionResponse.getDefaultInstance(), 0, 2, 0);
-    }
-  }
-
   /** SavedMessages gives each user a private chat for notes, files and forwarded messages. It is a conversation of type SAVED. The user is its only member, and no one can join or leave it. */
   public static final class SavedMessages {
     private SavedMessages() {}
@@ -2331,43 +871,663 @@ public final class Api {
     }
   }
 
-  /** Search finds messages, files, users and conversations in the caller's own chats and contacts. Results include only content that the caller can already see. Queries are not stored. */
-  public static final class Search {
-    private Search() {}
+  /** Albums manages collections of up to 500 images and videos in a tribe or on a user's page. <p>An album is a post whose text is its title, marked with a text entity of type "album". Like any post, it is identified by its seq and has an audience, likes and comments. Messages.Revoke deletes it with all its items. To download an item's file, pass the album's `conversation_id` and `seq`. <p>An item is visible to the album's readers, except users who cannot read its uploader's posts. Use Reports.Send to report an item. A report with the reason PRIVACY is a removal request: it hides the item until the report is decided, unless a quarter of the album is already hidden. */
+  public static final class Albums {
+    private Albums() {}
 
-    /** Search.Messages searches the messages, posts and comments in all of the caller's chats, newest first. Matching comments are listed directly before their post. It fails with `search_query_required` if the filter has no words, author or kind. <p>Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each tribe or page are searched. Use Within to search the rest. */
-    public static Method<SearchMessagesRequest, SearchMessagesResponse> messages() {
-      return new Method<>("Search.Messages", SearchMessagesRequest.getDefaultInstance(), SearchMessagesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    /** Albums.Create publishes an empty album. It requires the SEND and ADD_TO_ALBUMS rights. */
+    public static Method<CreateAlbumRequest, CreateAlbumResponse> create() {
+      return new Method<>("Albums.Create", CreateAlbumRequest.getDefaultInstance(), CreateAlbumResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Search.Within searches a single conversation that the caller can read. For a tribe or page, it covers both posts and comments. Results are ordered as in Messages. */
-    public static Method<SearchWithinRequest, SearchMessagesResponse> within() {
-      return new Method<>("Search.Within", SearchWithinRequest.getDefaultInstance(), SearchMessagesResponse.getDefaultInstance(), Method.Query, 0, 1);
+    /** Albums.Change updates an album's title, cover or sharing setting. Only the album's creator can call it; other users get `not_album_creator`. */
+    public static Method<ChangeAlbumRequest, ChangeAlbumResponse> change() {
+      return new Method<>("Albums.Change", ChangeAlbumRequest.getDefaultInstance(), ChangeAlbumResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Search.Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any other user is found only by exact username, or with MemberDirectory.Search. */
-    public static Method<SearchNamesRequest, SearchNamesResponse> names() {
-      return new Method<>("Search.Names", SearchNamesRequest.getDefaultInstance(), SearchNamesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    /** Albums.List returns the albums in a tribe or on a page that the caller can read, newest first. */
+    public static Method<ListAlbumsRequest, ListAlbumsResponse> list() {
+      return new Method<>("Albums.List", ListAlbumsRequest.getDefaultInstance(), ListAlbumsResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Search.Members searches the members of a group, channel or tribe by name. It finds only members whom Groups.Members lists for the caller. */
-    public static Method<SearchMembersRequest, SearchMembersResponse> members() {
-      return new Method<>("Search.Members", SearchMembersRequest.getDefaultInstance(), SearchMembersResponse.getDefaultInstance(), Method.Query, 0, 1);
+    /** Albums.Get returns an album. It fails with `album_not_found` if the album does not exist or the caller cannot read it. */
+    public static Method<GetAlbumRequest, GetAlbumResponse> get() {
+      return new Method<>("Albums.Get", GetAlbumRequest.getDefaultInstance(), GetAlbumResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Search.Frequent returns the users and groups that the caller messages most. Recent messages count more: a message's weight decays to about a third in 4 weeks. The list is computed on each call and never stored. */
-    public static Method<FrequentRequest, FrequentResponse> frequent() {
-      return new Method<>("Search.Frequent", FrequentRequest.getDefaultInstance(), FrequentResponse.getDefaultInstance(), Method.Query, 0, 0);
+    /** Albums.Items returns the album items that are visible to the caller, oldest first. */
+    public static Method<AlbumItemsRequest, AlbumItemsResponse> items() {
+      return new Method<>("Albums.Items", AlbumItemsRequest.getDefaultInstance(), AlbumItemsResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Search.SetFrequent turns the caller's lists of frequent chats and inline bots on or off. After they are turned back on, only new messages count. */
-    public static Method<SetFrequentRequest, SetFrequentResponse> setFrequent() {
-      return new Method<>("Search.SetFrequent", SetFrequentRequest.getDefaultInstance(), SetFrequentResponse.getDefaultInstance(), 0, 1, 0);
+    /** Albums.Add adds images and videos that the caller has uploaded to an album. It requires the ADD_TO_ALBUMS right, and the album must be shared or created by the caller. Once an album contains items from other users, its audience cannot be widened. <p>An album holds up to 500 items (`album_full`), and each user other than its creator can add up to 100. A file cannot be added again if another user removed it, or if it was removed after a removal request (`album_file_banned`). */
+    public static Method<AddToAlbumRequest, AddToAlbumResponse> add() {
+      return new Method<>("Albums.Add", AddToAlbumRequest.getDefaultInstance(), AddToAlbumResponse.getDefaultInstance(), 0, 2, 1);
     }
 
-    /** Search.ForgetFrequent removes a chat from the caller's list of frequent chats. The chat can reappear if the caller sends new messages to it. */
-    public static Method<ForgetFrequentRequest, ForgetFrequentResponse> forgetFrequent() {
-      return new Method<>("Search.ForgetFrequent", ForgetFrequentRequest.getDefaultInstance(), ForgetFrequentResponse.getDefaultInstance(), 0, 1, 2);
+    /** Albums.Caption sets or clears an item's caption. Only the item's uploader can call it. */
+    public static Method<CaptionAlbumItemRequest, CaptionAlbumItemResponse> caption() {
+      return new Method<>("Albums.Caption", CaptionAlbumItemRequest.getDefaultInstance(), CaptionAlbumItemResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Albums.Remove deletes an item from an album. The album's creator and moderators can remove any item. Uploaders can remove their own items, even after leaving. */
+    public static Method<RemoveAlbumItemRequest, RemoveAlbumItemResponse> remove() {
+      return new Method<>("Albums.Remove", RemoveAlbumItemRequest.getDefaultInstance(), RemoveAlbumItemResponse.getDefaultInstance(), 0, 2, 1);
+    }
+  }
+
+  /** Favourites manages a user's private list of saved posts. The list stores only references. Fetch each post with Posts.Get, which fails if the post is no longer visible. */
+  public static final class Favourites {
+    private Favourites() {}
+
+    /** Favourites.Set adds a post to the caller's favorites, moves it to another folder, or removes it. It fails with `too_many_favorites` if the caller already has 500. */
+    public static Method<SetFavouriteRequest, SetFavouriteResponse> set() {
+      return new Method<>("Favourites.Set", SetFavouriteRequest.getDefaultInstance(), SetFavouriteResponse.getDefaultInstance(), 0, 1, 2);
+    }
+
+    /** Favourites.List returns all of the caller's favorites, newest first. */
+    public static Method<ListFavouritesRequest, ListFavouritesResponse> list() {
+      return new Method<>("Favourites.List", ListFavouritesRequest.getDefaultInstance(), ListFavouritesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Browsing manages the history of posts and tribes that a user has viewed. The history is private. Discovery.Recommend uses it only with consent to the purpose "browsing_recommendations". Views are recorded only when the client calls Record. */
+  public static final class Browsing {
+    private Browsing() {}
+
+    /** Browsing.Record adds a post or tribe to the caller's history, unless the history is paused. The 300 most recent entries are kept, and each expires after `browsing_ttl`. */
+    public static Method<RecordBrowsingRequest, RecordBrowsingResponse> record() {
+      return new Method<>("Browsing.Record", RecordBrowsingRequest.getDefaultInstance(), RecordBrowsingResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Browsing.List returns the caller's entire history, most recently viewed first. */
+    public static Method<ListBrowsedRequest, ListBrowsedResponse> list() {
+      return new Method<>("Browsing.List", ListBrowsedRequest.getDefaultInstance(), ListBrowsedResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Browsing.Pause pauses or resumes the caller's history. Existing entries are kept. */
+    public static Method<PauseBrowsingRequest, PauseBrowsingResponse> pause() {
+      return new Method<>("Browsing.Pause", PauseBrowsingRequest.getDefaultInstance(), PauseBrowsingResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Browsing.Delete removes one entry from the caller's history, or clears the history. */
+    public static Method<DeleteBrowsedRequest, DeleteBrowsedResponse> delete() {
+      return new Method<>("Browsing.Delete", DeleteBrowsedRequest.getDefaultInstance(), DeleteBrowsedResponse.getDefaultInstance(), 0, 0, 1);
+    }
+  }
+
+  /** Comments provides access to the comments on a post, which form a separate conversation called a thread. Call Open to get the thread's ID, then use it with Messages.Send (set `reply` to reply to a comment), Messages.Edit, Messages.Revoke and Reactions.React. A comment can be text (up to `max_comment_utf16`, 1,000 by default), an image, a sticker or a shared post. <p>Anyone who can read a post can read its comments, unless the reader or the commenter has blocked the other. Moderators and page owners can read all comments. On a post with a restricted audience, minors see only their friends' comments. Tribe members and page followers can comment. The post's author and moderators can delete comments. <p>For live updates, subscribe to the thread's channel while the comments are on screen. It delivers the Commented signal instead of events. */
+  public static final class Comments {
+    private Comments() {}
+
+    /** Comments.Open returns the ID of a post's thread, creating the thread if necessary. It is idempotent. It fails with `post_not_found` if the caller cannot read the post. */
+    public static Method<OpenThreadRequest, OpenThreadResponse> open() {
+      return new Method<>("Comments.Open", OpenThreadRequest.getDefaultInstance(), OpenThreadResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Comments.List returns a page of a post's top-level comments, or of the replies to one comment. It fails with `post_not_found` if the caller cannot read the post. */
+    public static Method<ListCommentsRequest, ListCommentsResponse> list() {
+      return new Method<>("Comments.List", ListCommentsRequest.getDefaultInstance(), ListCommentsResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+  }
+
+  /** Notices is a user's activity list for tribes and pages: comments, replies, mentions, meetup updates and pending moderation tasks. These do not affect the unread counts of conversations. Notices also trigger push notifications. <p>A second list has the notices about friends, followers and contacts. */
+  public static final class Notices {
+    private Notices() {}
+
+    /** Notices.List returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`. */
+    public static Method<ActivityRequest, ActivityResponse> list() {
+      return new Method<>("Notices.List", ActivityRequest.getDefaultInstance(), ActivityResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Notices.MarkSeen marks the caller's notices as read. */
+    public static Method<MarkActivitySeenRequest, MarkActivitySeenResponse> markSeen() {
+      return new Method<>("Notices.MarkSeen", MarkActivitySeenRequest.getDefaultInstance(), MarkActivitySeenResponse.getDefaultInstance(), 0, 1, 2);
+    }
+
+    /** Notices.ListPeople returns the caller's notices about friends, followers and contacts, newest first. The server keeps up to 20 of each kind, each for `activity_ttl`. <p>To limit spam, a user receives about 20 notices of one kind per day at most, and one of each kind per week about the same person. Use Friends.Requests and the Pages service for the complete lists. */
+    public static Method<ListPersonNoticesRequest, ListPersonNoticesResponse> listPeople() {
+      return new Method<>("Notices.ListPeople", ListPersonNoticesRequest.getDefaultInstance(), ListPersonNoticesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Notices.MarkPeopleSeen marks the notices that ListPeople returns as read. */
+    public static Method<MarkPersonNoticesSeenRequest, MarkPersonNoticesSeenResponse> markPeopleSeen() {
+      return new Method<>("Notices.MarkPeopleSeen", MarkPersonNoticesSeenRequest.getDefaultInstance(), MarkPersonNoticesSeenResponse.getDefaultInstance(), 0, 1, 0);
+    }
+  }
+
+  /** Meetups manages the scheduled events of a tribe. A meetup is a post whose text contains the title, marked with a text entity of type "meetup", followed by the description. It has the post's audience, and can be commented on, shared and deleted like any post. A meetup has one or more dates, numbered from 1, each with its own seats and RSVPs. <p>Attendees receive a notice (see Notices.List) and a push notification when they get a seat from the waitlist, when the meetup changes or is canceled, and one day and one hour before it starts. */
+  public static final class Meetups {
+    private Meetups() {}
+
+    /** Meetups.Create publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights. Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups are canceled. */
+    public static Method<CreateMeetupRequest, CreateMeetupResponse> create() {
+      return new Method<>("Meetups.Create", CreateMeetupRequest.getDefaultInstance(), CreateMeetupResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Meetups.Get returns one date of a meetup. It fails with `post_not_found` if the meetup does not exist or the caller cannot read it. */
+    public static Method<GetMeetupRequest, GetMeetupResponse> get() {
+      return new Method<>("Meetups.Get", GetMeetupRequest.getDefaultInstance(), GetMeetupResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Meetups.List returns a tribe's upcoming and ongoing meetup dates that the caller can read, earliest first. */
+    public static Method<ListMeetupsRequest, ListMeetupsResponse> list() {
+      return new Method<>("Meetups.List", ListMeetupsRequest.getDefaultInstance(), ListMeetupsResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Meetups.Mine returns the caller's next 50 meetup dates across all their tribes. It includes dates that they organize, and dates for which their RSVP is GOING, MAYBE or WAITING. */
+    public static Method<MyMeetupsRequest, MyMeetupsResponse> mine() {
+      return new Method<>("Meetups.Mine", MyMeetupsRequest.getDefaultInstance(), MyMeetupsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Meetups.Change updates a meetup's details for all its dates. Only the organizer can call it. New seats are assigned to the waitlist, and `seats` cannot be less than the number already taken. Attendees are notified if the area or address changes. */
+    public static Method<ChangeMeetupRequest, ChangeMeetupResponse> change() {
+      return new Method<>("Meetups.Change", ChangeMeetupRequest.getDefaultInstance(), ChangeMeetupResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Meetups.Move reschedules one date of a meetup and notifies its attendees. Only the organizer can call it. The date must stay between the previous and next dates. RSVPs are kept. */
+    public static Method<MoveMeetupRequest, MoveMeetupResponse> move() {
+      return new Method<>("Meetups.Move", MoveMeetupRequest.getDefaultInstance(), MoveMeetupResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Meetups.Cancel permanently cancels one date or all remaining dates of a meetup, and notifies the attendees. Only the organizer and moderators can call it. */
+    public static Method<CancelMeetupRequest, CancelMeetupResponse> cancel() {
+      return new Method<>("Meetups.Cancel", CancelMeetupRequest.getDefaultInstance(), CancelMeetupResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Meetups.Answer sets or withdraws the caller's RSVP for a date. The caller must be a member of the tribe. <p>GOING reserves seats for the caller and their guests, or adds them to the waitlist. The waitlist is strictly first come, first served: if the first user needs three seats and only two are free, those two stay empty. Adding guests to an existing reservation fails, and leaves it unchanged, if there are too few seats or the waitlist is not empty. <p>An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone they know. */
+    public static Method<AnswerMeetupRequest, AnswerMeetupResponse> answer() {
+      return new Method<>("Meetups.Answer", AnswerMeetupRequest.getDefaultInstance(), AnswerMeetupResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Meetups.Attendees lists the users with a given RSVP state, in the order in which they responded. The organizer sees everyone. Other members can list only GOING and MAYBE, and do not see `unlisted` users, users who hide their profile from them, or minors who do not know them. */
+    public static Method<MeetupAttendeesRequest, MeetupAttendeesResponse> attendees() {
+      return new Method<>("Meetups.Attendees", MeetupAttendeesRequest.getDefaultInstance(), MeetupAttendeesResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Meetups.RemoveAttendee removes a user from a date's attendees or waitlist. Only the organizer can call it. The user cannot RSVP to that date again until the organizer calls it with `undo`. */
+    public static Method<RemoveAttendeeRequest, RemoveAttendeeResponse> removeAttendee() {
+      return new Method<>("Meetups.RemoveAttendee", RemoveAttendeeRequest.getDefaultInstance(), RemoveAttendeeResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Meetups.CheckIn marks an attendee who has a seat as arrived. Only the organizer can call it, from 12 hours before the date starts until it ends. */
+    public static Method<CheckInRequest, CheckInResponse> checkIn() {
+      return new Method<>("Meetups.CheckIn", CheckInRequest.getDefaultInstance(), CheckInResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Meetups.Download returns a meetup's dates as an iCalendar file (RFC 5545). The file is a snapshot; use Calendars for a feed that stays up to date. */
+    public static Method<DownloadMeetupRequest, DownloadMeetupResponse> download() {
+      return new Method<>("Meetups.Download", DownloadMeetupRequest.getDefaultInstance(), DownloadMeetupResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+  }
+
+  /** Calendars manages iCalendar feed URLs that calendar apps can subscribe to. A GET request to a feed URL needs no token, and returns the meetups that its owner can currently read, including the addresses of those where they have a seat. Treat the URL as a secret. <p>All of a user's feeds are revoked when one of their devices is signed out remotely or reported as unrecognized. */
+  public static final class Calendars {
+    private Calendars() {}
+
+    /** Calendars.Open creates a calendar feed. Call List to get its URL. If the feed already exists, it gets a new URL and the old one stops working. */
+    public static Method<OpenCalendarRequest, OpenCalendarResponse> open() {
+      return new Method<>("Calendars.Open", OpenCalendarRequest.getDefaultInstance(), OpenCalendarResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Calendars.List returns the caller's calendar feeds. */
+    public static Method<ListCalendarsRequest, ListCalendarsResponse> list() {
+      return new Method<>("Calendars.List", ListCalendarsRequest.getDefaultInstance(), ListCalendarsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Calendars.Close deletes one of the caller's calendar feeds, so that its URL stops working. */
+    public static Method<CloseCalendarRequest, CloseCalendarResponse> close() {
+      return new Method<>("Calendars.Close", CloseCalendarRequest.getDefaultInstance(), CloseCalendarResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+  }
+
+  /** Discovery searches public content: listed and public tribes, public chats, upcoming public meetups, and the pages of adults who have consented to the purpose "listed_page" (Consents.Give). Each result is loaded and checked for the caller at request time, so it is never stale. Responses do not include a total count. <p>Find and Recommend store nothing. They are commands only because they share a rate limit, `discoveries_per_minute`. */
+  public static final class Discovery {
+    private Discovery() {}
+
+    /** Discovery.Find returns the items that match all filters in the request, roughly ordered from most to fewest members. A search for the kind MEETUP is ordered by date instead. A request without filters returns everything except pages. <p>Minors can search only for tribes, groups and channels, and cannot filter by district (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off. */
+    public static Method<DiscoverRequest, DiscoverResponse> find() {
+      return new Method<>("Discovery.Find", DiscoverRequest.getDefaultInstance(), DiscoverResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Discovery.Recommend suggests tribes that the caller has not joined, along with public posts and meetups, and gives a reason for each. The caller must be an adult who has consented to the purpose "recommendations". Suggestions are based on the caller's interests and on the tags and areas of the caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of the tribes in the caller's browsing history (Browsing.List). */
+    public static Method<RecommendRequest, RecommendResponse> recommend() {
+      return new Method<>("Discovery.Recommend", RecommendRequest.getDefaultInstance(), RecommendResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Discovery.Dismiss stops an item from being recommended to the caller again. Dismissing a tribe also dismisses its posts and meetups. The 500 most recent dismissals are kept until the caller withdraws consent. */
+    public static Method<DismissRecommendedRequest, DismissRecommendedResponse> dismiss() {
+      return new Method<>("Discovery.Dismiss", DismissRecommendedRequest.getDefaultInstance(), DismissRecommendedResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Discovery.SetPage sets the tags and district under which the caller's page is listed. It requires consent to the purpose "listed_page". Withdrawing that consent deletes both values. */
+    public static Method<SetListedPageRequest, SetListedPageResponse> setPage() {
+      return new Method<>("Discovery.SetPage", SetListedPageRequest.getDefaultInstance(), SetListedPageResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Discovery.GetPage returns the tags and district under which the caller's page is listed. */
+    public static Method<GetListedPageRequest, GetListedPageResponse> getPage() {
+      return new Method<>("Discovery.GetPage", GetListedPageRequest.getDefaultInstance(), GetListedPageResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Feed merges the posts from the caller's tribes, their own page and the pages they follow. It is strictly chronological, and is computed on each request. To find new content, see Discovery. */
+  public static final class Feed {
+    private Feed() {}
+
+    /** Feed.List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller has muted or hidden. New posts do not shift later pages. */
+    public static Method<ListFeedRequest, ListFeedResponse> list() {
+      return new Method<>("Feed.List", ListFeedRequest.getDefaultInstance(), ListFeedResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Pages lets users follow each other. A page is a conversation in which one user posts for their followers. It is created when its owner first opens it or another user follows them. Followers are members of the page: it appears in their chat list, and supports the same message operations as a channel. They cannot see each other in the conversation. <p>The FOLLOW action in Privacy controls who can follow a user. If a follow request is ignored or declined, or its sender is blocked, it continues to look pending to the sender. */
+  public static final class Pages {
+    private Pages() {}
+
+    /** Pages.Open returns the ID of the caller's page, creating the page if necessary. */
+    public static Method<OpenPageRequest, OpenPageResponse> open() {
+      return new Method<>("Pages.Open", OpenPageRequest.getDefaultInstance(), OpenPageResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Pages.Get reports whether the caller follows a user or has requested to. */
+    public static Method<GetPageRequest, GetPageResponse> get() {
+      return new Method<>("Pages.Get", GetPageRequest.getDefaultInstance(), GetPageResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Pages.Follow makes the caller a follower of a user, or sends a follow request if the user's privacy settings require approval. A removed follower always needs approval. It does nothing if the caller already follows the user. <p>Requests count toward `max_requests_per_day` (`daily_follow_request_limit_reached`). It fails with `cannot_follow_blocked_user` if the caller has blocked the user. */
+    public static Method<FollowRequest, FollowResponse> follow() {
+      return new Method<>("Pages.Follow", FollowRequest.getDefaultInstance(), FollowResponse.getDefaultInstance(), 0, 1, 3);
+    }
+
+    /** Pages.Unfollow stops following a user, or cancels the caller's follow request. It is idempotent. */
+    public static Method<UnfollowRequest, UnfollowResponse> unfollow() {
+      return new Method<>("Pages.Unfollow", UnfollowRequest.getDefaultInstance(), UnfollowResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Pages.Requests lists the pending requests to follow the caller. */
+    public static Method<ListFollowRequestsRequest, ListFollowRequestsResponse> requests() {
+      return new Method<>("Pages.Requests", ListFollowRequestsRequest.getDefaultInstance(), ListFollowRequestsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Pages.Accept approves a request to follow the caller. It fails with `request_not_found` if the request is no longer pending. */
+    public static Method<AcceptFollowerRequest, AcceptFollowerResponse> accept() {
+      return new Method<>("Pages.Accept", AcceptFollowerRequest.getDefaultInstance(), AcceptFollowerResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Pages.Decline declines a request to follow the caller, without notifying the sender. Later requests from that user are silently dropped. */
+    public static Method<DeclineFollowerRequest, DeclineFollowerResponse> decline() {
+      return new Method<>("Pages.Decline", DeclineFollowerRequest.getDefaultInstance(), DeclineFollowerResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Pages.Remove removes one of the caller's followers. The page disappears from that user's chat list. */
+    public static Method<RemoveFollowerRequest, RemoveFollowerResponse> remove() {
+      return new Method<>("Pages.Remove", RemoveFollowerRequest.getDefaultInstance(), RemoveFollowerResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Pages.Followers lists a user's followers. It fails with `follows_hidden` unless the user's SEE_FOLLOWS privacy setting allows the caller. In another user's list, followers who hide their own follows are omitted, so a page of results can be short or empty. */
+    public static Method<ListFollowersRequest, ListFollowersResponse> followers() {
+      return new Method<>("Pages.Followers", ListFollowersRequest.getDefaultInstance(), ListFollowersResponse.getDefaultInstance(), Method.Query, 0, 2);
+    }
+
+    /** Pages.Followed lists the users that a user follows. The privacy rules of Followers apply. */
+    public static Method<ListFollowedRequest, ListFollowedResponse> followed() {
+      return new Method<>("Pages.Followed", ListFollowedRequest.getDefaultInstance(), ListFollowedResponse.getDefaultInstance(), Method.Query, 0, 2);
+    }
+  }
+
+  /** Posts are the messages of a tribe or a user's page. Publish a post with Messages.Send or Polls.Create, and set its audience in `readers`. Posts can be edited, deleted and pinned like any message. A like is the reaction "❤" (see Reactions.React). <p>Access is checked on every read. A post is hidden if its author or the reader has blocked the other, except that tribe moderators can read every post addressed to the whole tribe. For this reason, tribe members receive a Stub event instead of the post, and fetch the post with List or Get. */
+  public static final class Posts {
+    private Posts() {}
+
+    /** Posts.List returns the posts in a tribe or on a page that the caller can read, newest first. */
+    public static Method<ListPostsRequest, ListPostsResponse> list() {
+      return new Method<>("Posts.List", ListPostsRequest.getDefaultInstance(), ListPostsResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Posts.OfPerson lists the posts on a user's page. It works like List, but takes a user ID instead of the page's ID. */
+    public static Method<PostsOfPersonRequest, ListPostsResponse> ofPerson() {
+      return new Method<>("Posts.OfPerson", PostsOfPersonRequest.getDefaultInstance(), ListPostsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Posts.Get returns a post. It fails with `post_not_found` if the post does not exist or the caller cannot read it. */
+    public static Method<GetPostRequest, GetPostResponse> get() {
+      return new Method<>("Posts.Get", GetPostRequest.getDefaultInstance(), GetPostResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Posts.Audience returns the audiences that the caller can choose for a new post, and the size of each. Clients should show this before the user publishes. */
+    public static Method<PostAudienceRequest, PostAudienceResponse> audience() {
+      return new Method<>("Posts.Audience", PostAudienceRequest.getDefaultInstance(), PostAudienceResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Posts.Change updates a post's audience, or turns its comments on or off. Only the author can change the audience, which cannot be widened once the post has comments. The author and moderators can turn comments off. If a moderator did so, only a moderator can turn them back on. */
+    public static Method<ChangePostRequest, ChangePostResponse> change() {
+      return new Method<>("Posts.Change", ChangePostRequest.getDefaultInstance(), ChangePostResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Posts.View records that the caller has seen up to 20 posts. Each user, member or not, is counted once per post. <p>Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is counted if the caller has turned off read receipts, globally or for this conversation, or has blocked the user who added them. */
+    public static Method<ViewPostsRequest, ViewPostsResponse> view() {
+      return new Method<>("Posts.View", ViewPostsRequest.getDefaultInstance(), ViewPostsResponse.getDefaultInstance(), 0, 0, 1);
+    }
+  }
+
+  /** Tribes are communities: conversations whose messages are posts (see Posts). Use the Groups service to join or leave a tribe and to manage its members and roles. */
+  public static final class Tribes {
+    private Tribes() {}
+
+    /** Tribes.Create creates a tribe owned by the caller, with one custom role named "Moderator". A user can own up to `max_tribes_owned` tribes (`too_many_owned_tribes`). <p>The name of a listed or public tribe must not look like that of another listed or public tribe (`tribe_name_taken`). Minors can create only hidden tribes without a home area (`tribe_setting_adults_only`). */
+    public static Method<CreateTribeRequest, CreateTribeResponse> create() {
+      return new Method<>("Tribes.Create", CreateTribeRequest.getDefaultInstance(), CreateTribeResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Tribes.Get returns a tribe's profile and the caller's membership. A hidden tribe is visible only to members and to users with an invitation or invite link; other users get `conversation_not_found`. */
+    public static Method<GetTribeRequest, GetTribeResponse> get() {
+      return new Method<>("Tribes.Get", GetTribeRequest.getDefaultInstance(), GetTribeResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Tribes.List returns the tribes that the caller is a member of. Refresh it on DialogJoined and DialogLeft. */
+    public static Method<ListTribesRequest, ListTribesResponse> list() {
+      return new Method<>("Tribes.List", ListTribesRequest.getDefaultInstance(), ListTribesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Tribes.Change updates a tribe's profile or settings, with the same validation as Create. It requires CHANGE_INFO for the name, description, rules, tags and cover, and CHANGE_SETTINGS for the other fields. */
+    public static Method<ChangeTribeRequest, ChangeTribeResponse> change() {
+      return new Method<>("Tribes.Change", ChangeTribeRequest.getDefaultInstance(), ChangeTribeResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Tribes.Dissolve schedules a tribe for deletion after `tribe_grace_period`, and notifies its members. Only the owner can call it, and repeating the call has no effect. <p>During the grace period, members can read and leave, but no one can write or join. Afterward, the tribe's posts are permanently deleted and its groups are dissolved. */
+    public static Method<DissolveTribeRequest, DissolveTribeResponse> dissolve() {
+      return new Method<>("Tribes.Dissolve", DissolveTribeRequest.getDefaultInstance(), DissolveTribeResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Tribes.Restore cancels a tribe's deletion during the grace period. Only the owner can call it. */
+    public static Method<RestoreTribeRequest, RestoreTribeResponse> restore() {
+      return new Method<>("Tribes.Restore", RestoreTribeRequest.getDefaultInstance(), RestoreTribeResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Tribes.MembershipLog lists when users joined and left a tribe, newest first. Users can always list their own records. Listing other users' records requires the SEE_LOG right. */
+    public static Method<MembershipLogRequest, MembershipLogResponse> membershipLog() {
+      return new Method<>("Tribes.MembershipLog", MembershipLogRequest.getDefaultInstance(), MembershipLogResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Tribes.CreateGroup creates a group in a tribe, owned by the caller. It requires the SEND right in the tribe. Only tribe members can join the group, and rights denied in the tribe are also denied in the group. <p>A tribe can have up to 50 groups (`too_many_tribe_groups`), and a member who is not a moderator can create up to 5. */
+    public static Method<CreateTribeGroupRequest, CreateTribeGroupResponse> createGroup() {
+      return new Method<>("Tribes.CreateGroup", CreateTribeGroupRequest.getDefaultInstance(), CreateTribeGroupResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Tribes.Groups lists the groups of a tribe. The caller must be a member of the tribe. Invite-only groups are included only if the caller is in them or has the DELETE_MESSAGES right. */
+    public static Method<TribeGroupsRequest, TribeGroupsResponse> groups() {
+      return new Method<>("Tribes.Groups", TribeGroupsRequest.getDefaultInstance(), TribeGroupsResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Tribes.RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
+    public static Method<RemoveTribeGroupRequest, RemoveTribeGroupResponse> removeGroup() {
+      return new Method<>("Tribes.RemoveGroup", RemoveTribeGroupRequest.getDefaultInstance(), RemoveTribeGroupResponse.getDefaultInstance(), 0, 2, 1);
+    }
+  }
+
+  /** Encryption serves end-to-end encrypted conversations. Their messages are sent with Messages.Send as `content.encrypted`, and read with Messages.History. See the encryption guide. <p>Its methods fail with `chat_not_encrypted` in other conversations. */
+  public static final class Encryption {
+    private Encryption() {}
+
+    /** Encryption.Roster returns the users to encrypt messages for, and the calling device's position in the conversation. */
+    public static Method<RosterRequest, RosterResponse> roster() {
+      return new Method<>("Encryption.Roster", RosterRequest.getDefaultInstance(), RosterResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Encryption.Ack records that the calling device has stored all messages up to a seq, including its own. Once every device of every member has stored a message, the server erases its ciphertext. It fails with `field_invalid` if `seq` is beyond the end of the log, which can happen after a server is restored. */
+    public static Method<AckEncryptedRequest, AckEncryptedResponse> ack() {
+      return new Method<>("Encryption.Ack", AckEncryptedRequest.getDefaultInstance(), AckEncryptedResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Encryption.Verify checks that a reported plaintext is what a message contained, and returns its author. It fails with `commitment_mismatch` otherwise. The server does not store the plaintext. */
+    public static Method<VerifyCommitmentRequest, VerifyCommitmentResponse> verify() {
+      return new Method<>("Encryption.Verify", VerifyCommitmentRequest.getDefaultInstance(), VerifyCommitmentResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+  }
+
+  /** Keys is the directory of public keys for end-to-end encryption. Keys are JSON objects in the format of the Matrix client-server API. The server stores them unchanged, and clients verify their signatures. See the encryption guide. <p>An address identifies one key store on one device. It is the store's age recipient ("age1…"), and also the `device_id` in its device keys. */
+  public static final class Keys {
+    private Keys() {}
+
+    /** Keys.Status returns the caller's identity and addresses, and whether the tenant offers encryption. */
+    public static Method<KeyStatusRequest, KeyStatusResponse> status() {
+      return new Method<>("Keys.Status", KeyStatusRequest.getDefaultInstance(), KeyStatusResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Keys.SetIdentity stores the caller's cross-signing keys, and emits KeysChanged. If the caller has a different identity, it fails with `identity_exists` unless `replace` is set. */
+    public static Method<SetIdentityRequest, SetIdentityResponse> setIdentity() {
+      return new Method<>("Keys.SetIdentity", SetIdentityRequest.getDefaultInstance(), SetIdentityResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Keys.Publish registers the calling device's address, and adds one-time keys. It replaces any other address of that device. Call it after every connect, because an address expires after `address_ttl` without a call. It fails with `identity_changed` if `master_key` is not the caller's current one. */
+    public static Method<PublishKeysRequest, PublishKeysResponse> publish() {
+      return new Method<>("Keys.Publish", PublishKeysRequest.getDefaultInstance(), PublishKeysResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Keys.Get returns the identities and device keys of up to 100 users. */
+    public static Method<GetKeysRequest, GetKeysResponse> get() {
+      return new Method<>("Keys.Get", GetKeysRequest.getDefaultInstance(), GetKeysResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Keys.Claim returns a key for starting an Olm session with each of up to 100 addresses. A one-time key is never returned twice. If an address has none left, or the caller claims too often, the result is its fallback key. Addresses without any key are omitted. <p>HTTP only. */
+    public static Method<ClaimKeysRequest, ClaimKeysResponse> claim() {
+      return new Method<>("Keys.Claim", ClaimKeysRequest.getDefaultInstance(), ClaimKeysResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+  }
+
+  /** Mailbox delivers encrypted envelopes to individual devices, in order and at least once. It carries secret chats, and the keys of encrypted conversations. The server does not store who sent an envelope. */
+  public static final class Mailbox {
+    private Mailbox() {}
+
+    /** Mailbox.Send appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an envelope twice. <p>HTTP only. */
+    public static Method<SendEnvelopesRequest, SendEnvelopesResponse> send() {
+      return new Method<>("Mailbox.Send", SendEnvelopesRequest.getDefaultInstance(), SendEnvelopesResponse.getDefaultInstance(), Method.HTTPOnly, 0, 2);
+    }
+
+    /** Mailbox.Read returns the oldest envelopes in the calling device's mailbox. It fails with `address_not_found` unless the device has published `address`. */
+    public static Method<ReadMailboxRequest, ReadMailboxResponse> read() {
+      return new Method<>("Mailbox.Read", ReadMailboxRequest.getDefaultInstance(), ReadMailboxResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Mailbox.Ack deletes the envelopes up to a number. If it fails, call Read again instead of retrying, because a server that is restored from a backup reuses numbers. */
+    public static Method<AckMailboxRequest, AckMailboxResponse> ack() {
+      return new Method<>("Mailbox.Ack", AckMailboxRequest.getDefaultInstance(), AckMailboxResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Mailbox.Pass returns a token that lets another user send envelopes to the calling device, regardless of the caller's privacy rules. Blocks and the rules for minors still apply. Nothing is stored. */
+    public static Method<MailboxPassRequest, MailboxPassResponse> pass() {
+      return new Method<>("Mailbox.Pass", MailboxPassRequest.getDefaultInstance(), MailboxPassResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Vault stores data that a user's devices have encrypted for each other, such as backups and Passport documents. Replacing the user's identity empties it. See the encryption guide. */
+  public static final class Vault {
+    private Vault() {}
+
+    /** Vault.Put creates or replaces an item, and emits VaultChanged. It fails with `vault_version_conflict` if another device has changed the item since it was read, and with `vault_full` beyond 64 items. */
+    public static Method<PutVaultItemRequest, PutVaultItemResponse> put() {
+      return new Method<>("Vault.Put", PutVaultItemRequest.getDefaultInstance(), PutVaultItemResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Vault.Get returns an item, or fails with `vault_item_not_found`. */
+    public static Method<GetVaultItemRequest, VaultEntry> get() {
+      return new Method<>("Vault.Get", GetVaultItemRequest.getDefaultInstance(), VaultEntry.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Vault.List returns all items, without their `data`. */
+    public static Method<ListVaultRequest, ListVaultResponse> list() {
+      return new Method<>("Vault.List", ListVaultRequest.getDefaultInstance(), ListVaultResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Vault.Delete deletes an item and its file, and emits VaultChanged. Deleting a missing item has no effect. */
+    public static Method<DeleteVaultItemRequest, DeleteVaultItemResponse> delete() {
+      return new Method<>("Vault.Delete", DeleteVaultItemRequest.getDefaultInstance(), DeleteVaultItemResponse.getDefaultInstance(), 0, 1, 0);
+    }
+  }
+
+  /** Accounts lets users export their data and delete their accounts. <p>An export is a ZIP file with HTML pages and the same data as JSON. After a user requests one with Export, there is a waiting period in which any of their devices can cancel it. This protects users whose phone was stolen. After the wait, download the file from GET /v1/export. The server builds it during the download and does not store it. <p>When an account is erased, its devices are signed out immediately. The user's data is deleted within a minute, including the data in their conversations. Other users see a deleted account in their place. Text that other users wrote about them is kept. So are evidence in a case that staff have yet to decide, and copies under a legal hold. */
+  public static final class Accounts {
+    private Accounts() {}
+
+    /** Accounts.Export requests an export of the caller's data and notifies all their devices. The download becomes available after `export_delay` and stays available for `export_window`. If an export is already pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the previous one fails with `export_requested_recently`. */
+    public static Method<ExportRequest, ExportResponse> export() {
+      return new Method<>("Accounts.Export", ExportRequest.getDefaultInstance(), ExportResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Accounts.GetExport returns the status of the caller's data export. */
+    public static Method<GetExportRequest, GetExportResponse> getExport() {
+      return new Method<>("Accounts.GetExport", GetExportRequest.getDefaultInstance(), GetExportResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Accounts.StopExport cancels the caller's data export, if there is one. A download in progress is aborted, and its file cannot be opened. A new device that is not yet trusted may also call it, because it may be the owner's only device. */
+    public static Method<StopExportRequest, StopExportResponse> stopExport() {
+      return new Method<>("Accounts.StopExport", StopExportRequest.getDefaultInstance(), StopExportResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Accounts.Delete permanently deletes the caller's account. If `account_delete_delay` is set, the account is locked for that period first, and CancelDelete can restore it until the period ends. */
+    public static Method<DeleteAccountRequest, DeleteAccountResponse> delete() {
+      return new Method<>("Accounts.Delete", DeleteAccountRequest.getDefaultInstance(), DeleteAccountResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Accounts.DeletionPolicy returns whether Delete also deletes the caller's messages, and how long the deletion can be canceled. Evidence in open staff cases and copies under a legal hold outlive the account. The response does not reveal whether any exist, so clients should always mention both exceptions. */
+    public static Method<DeletionPolicyRequest, DeletionPolicyResponse> deletionPolicy() {
+      return new Method<>("Accounts.DeletionPolicy", DeletionPolicyRequest.getDefaultInstance(), DeletionPolicyResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Accounts.CancelDelete cancels the scheduled deletion of the caller's account. */
+    public static Method<CancelAccountDeletionRequest, CancelAccountDeletionResponse> cancelDelete() {
+      return new Method<>("Accounts.CancelDelete", CancelAccountDeletionRequest.getDefaultInstance(), CancelAccountDeletionResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Accounts.Get returns when the caller's account was created, and its inactivity limit. */
+    public static Method<GetAccountRequest, GetAccountResponse> get() {
+      return new Method<>("Accounts.Get", GetAccountRequest.getDefaultInstance(), GetAccountResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Accounts.SetIdleDays sets how many days the caller's account may be inactive before it is deleted automatically. AccountIdle warns the user 30, 7 and 1 days in advance. */
+    public static Method<SetIdleDaysRequest, SetIdleDaysResponse> setIdleDays() {
+      return new Method<>("Accounts.SetIdleDays", SetIdleDaysRequest.getDefaultInstance(), SetIdleDaysResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+  }
+
+  /** Ages enforces a minimum age in tenants that enable `ask_age`. A user enters their birth date once, and the server stores only their age band. <p>When Devices.Requirements returns DECLARE_AGE, ask for the birth date without revealing the minimum age, and send it with Declare. If the response has `refused_until`, tell the user that they are too young, and do not let them change the date. An app that issues its own tokens can skip this screen by including the OpenID claim `birthdate`. <p>Staff correct a false or mistyped age by deciding a report or a support request with CORRECT_AGE or ERASE_UNDERAGE. Reports alone never restrict an account. */
+  public static final class Ages {
+    private Ages() {}
+
+    /** Ages.Declare sets the caller's age band from their birth date. If the caller is too young, the call succeeds and returns `refused_until`. Once the band is set, a date in a different band fails with `birth_date_already_set`; only staff, Correct or a token's `birthdate` claim can change it. */
+    public static Method<DeclareAgeRequest, DeclareAgeResponse> declare() {
+      return new Method<>("Ages.Declare", DeclareAgeRequest.getDefaultInstance(), DeclareAgeResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Ages.Get returns the caller's age band, any age restrictions on their account, and the tenant's age settings. */
+    public static Method<GetAgeRequest, GetAgeResponse> get() {
+      return new Method<>("Ages.Get", GetAgeRequest.getDefaultInstance(), GetAgeResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Ages.Report reports a user's age as false, like Reports.Send with the reason FALSE_AGE. After 20 calls in a day, it fails with `too_many_age_reports`. */
+    public static Method<ReportAgeRequest, ReportAgeResponse> report() {
+      return new Method<>("Ages.Report", ReportAgeRequest.getDefaultInstance(), ReportAgeResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Ages.Review returns the age band of the user that an open case is about. The caller must be a moderator or privacy staff, and must have claimed the case. */
+    public static Method<ReviewAgeRequest, ReviewAgeResponse> review() {
+      return new Method<>("Ages.Review", ReviewAgeRequest.getDefaultInstance(), ReviewAgeResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Ages.Correct sets a user's age from a verified birth date. It requires a server key. Afterward, the `birthdate` claim in the user's tokens is ignored. <p>If the user is too young, the call fails with `underage_erase_required` unless `erase` is set. With `erase`, the account is deleted immediately and permanently. <p>HTTP only. Requires a server key. */
+    public static Method<CorrectAgeRequest, CorrectAgeResponse> correct() {
+      return new Method<>("Ages.Correct", CorrectAgeRequest.getDefaultInstance(), CorrectAgeResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
+    }
+  }
+
+  /** Consents records a user's consent to optional uses of their data, such as importing their address book. Each use is called a purpose, and needs its own consent. The user can withdraw a consent at any time, which immediately deletes the related data. <p>When a feature needs consent, show the purpose's `about` text with equally prominent accept and decline buttons, and call Give if the user accepts. In the settings, use List to show a switch for each purpose, and History to show past decisions. */
+  public static final class Consents {
+    private Consents() {}
+
+    /** Consents.Give records the caller's consent to a purpose. It is idempotent. It fails with `consent_text_changed` if `version` is outdated, and with `guardian_approval_required` if the caller needs a guardian's approval for the purpose. */
+    public static Method<GiveConsentRequest, GiveConsentResponse> give() {
+      return new Method<>("Consents.Give", GiveConsentRequest.getDefaultInstance(), GiveConsentResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Consents.Withdraw withdraws the caller's consent to a purpose, and deletes the data stored for that purpose. */
+    public static Method<WithdrawConsentRequest, WithdrawConsentResponse> withdraw() {
+      return new Method<>("Consents.Withdraw", WithdrawConsentRequest.getDefaultInstance(), WithdrawConsentResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Consents.List returns every purpose that this server offers, and whether the caller has consented to it. */
+    public static Method<ListConsentsRequest, ListConsentsResponse> list() {
+      return new Method<>("Consents.List", ListConsentsRequest.getDefaultInstance(), ListConsentsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Consents.History returns a page of the caller's consents and withdrawals for one purpose, newest first. */
+    public static Method<ConsentHistoryRequest, ConsentHistoryResponse> history() {
+      return new Method<>("Consents.History", ConsentHistoryRequest.getDefaultInstance(), ConsentHistoryResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+  }
+
+  /** Devices lists and signs out the app installations on which a user is signed in. A device is registered automatically when it first connects, and the user is created along with their first device. */
+  public static final class Devices {
+    private Devices() {}
+
+    /** Devices.List returns the devices on which the caller is signed in. */
+    public static Method<ListDevicesRequest, ListDevicesResponse> list() {
+      return new Method<>("Devices.List", ListDevicesRequest.getDefaultInstance(), ListDevicesResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Devices.SignOut signs out one of the caller's devices, or all except the current one. It closes their connections and invalidates their tokens; a device can sign in again with a newer token. It fails with `device_not_found` if the device is not signed in. */
+    public static Method<SignOutDeviceRequest, SignOutDeviceResponse> signOut() {
+      return new Method<>("Devices.SignOut", SignOutDeviceRequest.getDefaultInstance(), SignOutDeviceResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Devices.Requirements returns the steps that the caller must complete before they can use the server. <p>While a requirement is unmet, the user's connections are closed with code 4503, and most HTTP calls fail with the code `restricted`. When that happens, call POST /v1/Devices.Requirements, show each requirement to the user, call the corresponding method over HTTP, and reconnect. */
+    public static Method<RequirementsRequest, RequirementsResponse> requirements() {
+      return new Method<>("Devices.Requirements", RequirementsRequest.getDefaultInstance(), RequirementsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+  }
+
+  /** Diagnostics collects crash and usage counts from the apps of users who opt in. A report has no free text and no identifiers, and the server stores only daily totals per tenant. */
+  public static final class Diagnostics {
+    private Diagnostics() {}
+
+    /** Diagnostics.Report adds counts to today's totals. Reports are best effort, so do not retry them. It fails with `diagnostics_consent_required` without the "diagnostics" consent. <p>HTTP only. */
+    public static Method<ReportDiagnosticsRequest, ReportDiagnosticsResponse> report() {
+      return new Method<>("Diagnostics.Report", ReportDiagnosticsRequest.getDefaultInstance(), ReportDiagnosticsResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+  }
+
+  /** Guardians implements parental consent, in tenants that set `guardian_age`. A guardian is an adult who approves a minor's account and chooses the purposes for which the minor's data may be used. Guardians never see the minor's messages, contacts or conversations. <p>In the minor's app, call Invite when Devices.Requirements returns HAVE_GUARDIAN, and display the code as text or as a QR code. Then wait for GuardianChanged, or poll Devices.Requirements if not connected. <p>The guardian signs in to their own account and enters the code. Their app displays the minor (Show) and the optional purposes (Consents.List), and calls Accept. Both users can review the result with List. */
+  public static final class Guardians {
+    private Guardians() {}
+
+    /** Guardians.Invite returns a single-use code for the caller to give to their guardian. Repeated calls return the same code unless `renew` is set. The code expires after 3 days, or earlier if the caller blocks a user or one of their devices is signed out. It fails with `guardian_not_required` if the caller does not need a guardian. */
+    public static Method<InviteGuardianRequest, InviteGuardianResponse> invite() {
+      return new Method<>("Guardians.Invite", InviteGuardianRequest.getDefaultInstance(), InviteGuardianResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Guardians.Show returns the minor who created a code. Any user who has the code may call it. It fails with `guardian_code_invalid` if the code is unknown, used or expired. */
+    public static Method<ShowGuardianCodeRequest, ShowGuardianCodeResponse> show() {
+      return new Method<>("Guardians.Show", ShowGuardianCodeRequest.getDefaultInstance(), ShowGuardianCodeResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Guardians.Accept makes the caller the guardian of the minor who created the code, replacing any previous guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors. */
+    public static Method<AcceptGuardianRequest, AcceptGuardianResponse> accept() {
+      return new Method<>("Guardians.Accept", AcceptGuardianRequest.getDefaultInstance(), AcceptGuardianResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Guardians.List returns the caller's guardian and the minors for whom the caller is the guardian. */
+    public static Method<ListGuardiansRequest, ListGuardiansResponse> list() {
+      return new Method<>("Guardians.List", ListGuardiansRequest.getDefaultInstance(), ListGuardiansResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Guardians.Allow replaces the purposes that a minor may consent to, and withdraws the minor's consent to all others. Only the minor's guardian may call it. */
+    public static Method<AllowWardRequest, AllowWardResponse> allow() {
+      return new Method<>("Guardians.Allow", AllowWardRequest.getDefaultInstance(), AllowWardResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Guardians.Withdraw ends the caller's guardianship of a minor. The minor cannot use the server until they have a new guardian. */
+    public static Method<WithdrawGuardianRequest, WithdrawGuardianResponse> withdraw() {
+      return new Method<>("Guardians.Withdraw", WithdrawGuardianRequest.getDefaultInstance(), WithdrawGuardianResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
   }
 
@@ -2486,28 +1646,473 @@ public final class Api {
     }
   }
 
-  /** Sponsored serves the ads that clients show below the last post of a large public channel. Ads are not messages: they have no seq, and never enter a conversation's log. */
-  public static final class Sponsored {
-    private Sponsored() {}
+  /** Terms serves a tenant's terms, which include at least a privacy notice, and records their acceptance. If the tenant enables `accept_terms`, users must accept them before using the server. <p>When Devices.Requirements returns ACCEPT_TERMS, show the text from Get with buttons to accept and to sign out (Devices.SignOut). If the user accepted an earlier version, show `changes` first. These methods work over HTTP before acceptance. Also make the text available in the settings, and announce upcoming changes when `next` is set. */
+  public static final class Terms {
+    private Terms() {}
 
-    /** Sponsored.Get returns an ad for a channel, or nothing. Premium users and minors never get one. Call it when the user opens the channel, and cache the result for 5 minutes. <p>HTTP only. */
-    public static Method<GetSponsoredRequest, GetSponsoredResponse> get() {
-      return new Method<>("Sponsored.Get", GetSponsoredRequest.getDefaultInstance(), GetSponsoredResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
+    /** Terms.Get returns a version of the terms, and how it differs from the version that the caller last accepted. */
+    public static Method<GetTermsRequest, GetTermsResponse> get() {
+      return new Method<>("Terms.Get", GetTermsRequest.getDefaultInstance(), GetTermsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
     }
 
-    /** Sponsored.Record reports what the caller did with an ad. The server stores only daily totals, and which ads the caller has hidden. It ignores an ad that Get would not return. <p>HTTP only. */
-    public static Method<RecordSponsoredRequest, RecordSponsoredResponse> record() {
-      return new Method<>("Sponsored.Record", RecordSponsoredRequest.getDefaultInstance(), RecordSponsoredResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
+    /** Terms.Accept records that the caller accepts the current terms. It is idempotent, and fails with `terms_changed` if `version` is not current. Consents.History lists past acceptances under the purpose "terms". */
+    public static Method<AcceptTermsRequest, AcceptTermsResponse> accept() {
+      return new Method<>("Terms.Accept", AcceptTermsRequest.getDefaultInstance(), AcceptTermsResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+  }
+
+  /** Accessories manages the Bluetooth hardware, such as a badge or a watch, that a user has paired with their phone. Unlike a device, an accessory never connects to the server. The list and its change log are visible only to the owner. */
+  public static final class Accessories {
+    private Accessories() {}
+
+    /** Accessories.Pair adds an accessory to the caller's account and returns its ID. It is idempotent: pairing the same fingerprint again returns the existing ID. It fails with `too_many_accessories` at the limit set by the policy key `accessories`. */
+    public static Method<PairAccessoryRequest, PairAccessoryResponse> pair() {
+      return new Method<>("Accessories.Pair", PairAccessoryRequest.getDefaultInstance(), PairAccessoryResponse.getDefaultInstance(), 0, 0, 0);
     }
 
-    /** Sponsored.GetTopic returns a channel's topic and language. The caller must be a subscriber. */
-    public static Method<GetChannelTopicRequest, GetChannelTopicResponse> getTopic() {
-      return new Method<>("Sponsored.GetTopic", GetChannelTopicRequest.getDefaultInstance(), GetChannelTopicResponse.getDefaultInstance(), Method.Query, 0, 1);
+    /** Accessories.Rename changes the name of one of the caller's accessories. It fails with `accessory_not_found` if the ID is unknown. */
+    public static Method<RenameAccessoryRequest, RenameAccessoryResponse> rename() {
+      return new Method<>("Accessories.Rename", RenameAccessoryRequest.getDefaultInstance(), RenameAccessoryResponse.getDefaultInstance(), 0, 1, 0);
     }
 
-    /** Sponsored.SetTopic replaces a channel's topic and language. It requires the CHANGE_SETTINGS right. */
-    public static Method<SetChannelTopicRequest, SetChannelTopicResponse> setTopic() {
-      return new Method<>("Sponsored.SetTopic", SetChannelTopicRequest.getDefaultInstance(), SetChannelTopicResponse.getDefaultInstance(), 0, 2, 1);
+    /** Accessories.Unpair deletes one of the caller's accessories, including its fingerprint. The name remains in the change log. Unpairing an unknown ID has no effect. */
+    public static Method<UnpairAccessoryRequest, UnpairAccessoryResponse> unpair() {
+      return new Method<>("Accessories.Unpair", UnpairAccessoryRequest.getDefaultInstance(), UnpairAccessoryResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Accessories.List returns the caller's accessories and the last 100 changes to them. Log entries expire after `accessory_log_ttl`. */
+    public static Method<ListAccessoriesRequest, ListAccessoriesResponse> list() {
+      return new Method<>("Accessories.List", ListAccessoriesRequest.getDefaultInstance(), ListAccessoriesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Encounters tells two users, several hours later, that they crossed paths. Both must have opted in. Their phones derive a shared secret token, called a word, over Bluetooth (see geo/meeting and its test vectors), and the server matches the tokens. The server learns no locations, no times more precise than a six-hour period (a part), and nothing about phones that were only detected. <p>The feature is for adults who have consented to the purpose "encounters" (Consents.Give). Withdrawing consent deletes the user's encounters. Background Bluetooth discovery is unreliable, so apps should not promise to detect every encounter. */
+  public static final class Encounters {
+    private Encounters() {}
+
+    /** Encounters.Report submits the tokens that the caller's phone collected during one six-hour period. It is idempotent, and the response does not reveal whether any token matched. <p>It fails with `too_many_encounter_reports` above `encounter_words` tokens per period, and with `encounter_report_too_late` once `encounter_report_time` has passed since the period ended. */
+    public static Method<ReportMeetingsRequest, ReportMeetingsResponse> report() {
+      return new Method<>("Encounters.Report", ReportMeetingsRequest.getDefaultInstance(), ReportMeetingsResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Encounters.List returns a page of the users that the caller has crossed paths with. Both users must still allow SEE_NEARBY. <p>An encounter appears 1 to 6 hours after its period has ended and both phones have reported it, and expires after `encounter_ttl`. The same two users get at most one encounter per week. Users who meet on more than 3 days a week get none unless they are friends. */
+    public static Method<ListEncountersRequest, ListEncountersResponse> list() {
+      return new Method<>("Encounters.List", ListEncountersRequest.getDefaultInstance(), ListEncountersResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Encounters.Wave records that the caller would like to chat with a user from List. That user finds out only if they also wave. After a mutual wave, the two can message each other without a message request. Wave is idempotent, and fails with `encounter_not_found` if the user is not in the caller's list. */
+    public static Method<WaveRequest, WaveResponse> wave() {
+      return new Method<>("Encounters.Wave", WaveRequest.getDefaultInstance(), WaveResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Encounters.Forget removes one of the caller's encounters from both users' lists. It has no effect if the encounter does not exist. */
+    public static Method<ForgetEncounterRequest, ForgetEncounterResponse> forget() {
+      return new Method<>("Encounters.Forget", ForgetEncounterRequest.getDefaultInstance(), ForgetEncounterResponse.getDefaultInstance(), 0, 0, 0);
+    }
+  }
+
+  /** Live shares a user's live location with a conversation for a chosen duration. Sharing starts with a message whose content is `live`. The message contains no coordinates, because it stays in the history. Positions are sent as signals; only the latest is stored, and it is deleted when sharing ends. <p>Positions are visible only to users who have been members since before sharing started, and whom the sender's SEE_LIVE privacy rule allows. */
+  public static final class Live {
+    private Live() {}
+
+    /** Live.Start posts a live location message and ends the caller's previous live location in the conversation. It works in direct conversations and in groups of up to 200 members. The caller must be allowed to send messages. <p>It fails with `live_location_consent_required` until the caller consents to the purpose "live_location" (Consents.Give). A user can share in 10 conversations at once (`too_many_live_locations`), and a conversation can have 20 live locations (`too_many_live_locations_in_chat`). */
+    public static Method<StartLiveRequest, StartLiveResponse> start() {
+      return new Method<>("Live.Start", StartLiveRequest.getDefaultInstance(), StartLiveResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Live.Move updates the caller's position and sends LiveMoved. Call it every 10 seconds if the user has moved at least 10 meters, and every 60 seconds otherwise. A call within 5 seconds of the previous one succeeds but has no effect. <p>Only the device that called Start may call it (`location_on_other_device`). Stop sending updates when it fails with `live_location_ended`. */
+    public static Method<MoveLiveRequest, MoveLiveResponse> move() {
+      return new Method<>("Live.Move", MoveLiveRequest.getDefaultInstance(), MoveLiveResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Live.Stop ends the caller's live location. Any of the caller's devices may call it, and it succeeds even if sharing has already ended. */
+    public static Method<StopLiveRequest, StopLiveResponse> stop() {
+      return new Method<>("Live.Stop", StopLiveRequest.getDefaultInstance(), StopLiveResponse.getDefaultInstance(), Method.Always, 2, 1);
+    }
+
+    /** Live.List returns a conversation's active live locations. The caller must be a member. Treat any live location that is not listed as ended. Signals can be lost, so call List after every reconnect, and once a minute while a live location is on screen. */
+    public static Method<ListLiveRequest, ListLiveResponse> list() {
+      return new Method<>("Live.List", ListLiveRequest.getDefaultInstance(), ListLiveResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Live.Own lists the conversations in which the caller is sharing a live location. */
+    public static Method<OwnLiveRequest, OwnLiveResponse> own() {
+      return new Method<>("Live.Own", OwnLiveRequest.getDefaultInstance(), OwnLiveResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Interests manages the tags that Nearby.Find uses to rank users by what they have in common with the caller. Users cannot list each other's tags. However, nearby users see which tags they share, so a tag can be discovered by guessing it. */
+  public static final class Interests {
+    private Interests() {}
+
+    /** Interests.Set replaces the caller's tags. Unless the list is empty, the caller must be an adult who has consented to the purpose "interests" (`interests_consent_required`). To limit guessing, a user can add only `interests_per_day` tags per day (`interests_daily_limit`). */
+    public static Method<SetInterestsRequest, SetInterestsResponse> set() {
+      return new Method<>("Interests.Set", SetInterestsRequest.getDefaultInstance(), SetInterestsResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Interests.Pause turns interest matching off or back on. While it is paused, the caller's tags are kept but not used, and the caller's Nearby.Find results are sorted by distance. */
+    public static Method<PauseInterestsRequest, PauseInterestsResponse> pause() {
+      return new Method<>("Interests.Pause", PauseInterestsRequest.getDefaultInstance(), PauseInterestsResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Interests.Get returns the caller's tags and whether matching is paused. */
+    public static Method<GetInterestsRequest, GetInterestsResponse> get() {
+      return new Method<>("Interests.Get", GetInterestsRequest.getDefaultInstance(), GetInterestsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Nearby lets users who opt in see other users in the same region. It reveals only a user's coarse area, not their position within it or the exact time at which they entered it. <p>The server never receives coordinates. The app converts each location fix to an H3 cell of resolution 8, or as coarse as 5 for an imprecise fix. It must report the same cell whenever the user is at the same place (see geo.Stays and its test vectors). Otherwise, switching between cells could reveal a home near a cell border. */
+  public static final class Nearby {
+    private Nearby() {}
+
+    /** Nearby.Show makes the caller visible to nearby users, immediately and for a limited time. Call it only at the user's request; calling it automatically on entering a cell would reveal when the user crossed the border. <p>The caller must be an adult (`nearby_adults_only`) who has consented to the purpose "nearby" (`nearby_consent_required`). Calls that set a cell are limited by `nearby_shows_per_day` (`nearby_daily_limit`). */
+    public static Method<ShowNearbyRequest, ShowNearbyResponse> show() {
+      return new Method<>("Nearby.Show", ShowNearbyRequest.getDefaultInstance(), ShowNearbyResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Nearby.Move reports that the caller is in a new cell. Other users see the change at the caller's next scheduled update, which runs every 15 minutes for the smallest areas and up to every 2 hours for districts. <p>Only the device that called Show may call it (`location_on_other_device`). It fails with `nearby_sharing_ended` if the caller is not visible. */
+    public static Method<MoveNearbyRequest, MoveNearbyResponse> move() {
+      return new Method<>("Nearby.Move", MoveNearbyRequest.getDefaultInstance(), MoveNearbyResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Nearby.Hide immediately removes the caller from all nearby results. It has no effect if the caller is already hidden. */
+    public static Method<HideNearbyRequest, HideNearbyResponse> hide() {
+      return new Method<>("Nearby.Hide", HideNearbyRequest.getDefaultInstance(), HideNearbyResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Nearby.State reports whether the caller is visible to nearby users, and in which area. */
+    public static Method<NearbyStateRequest, NearbyStateResponse> state() {
+      return new Method<>("Nearby.State", NearbyStateRequest.getDefaultInstance(), NearbyStateResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Nearby.Find returns a page of the visible users around the caller's area. The caller must also be visible (`nearby_visibility_required`), and both users must allow SEE_NEARBY. Results are capped at `nearby_people`, so in a crowded area one user may see another without being seen. The caller's stored filters apply after this cap (see SetFilters). */
+    public static Method<FindNearbyRequest, FindNearbyResponse> find() {
+      return new Method<>("Nearby.Find", FindNearbyRequest.getDefaultInstance(), FindNearbyResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Nearby.Recheck reports which users on a page of Find are no longer listed, for example because they have hidden. Call it every few seconds while the list is on screen; it runs no search and uses no daily quota. It fails with `nearby_list_expired` after the caller's area or duration changes. */
+    public static Method<RecheckNearbyRequest, RecheckNearbyResponse> recheck() {
+      return new Method<>("Nearby.Recheck", RecheckNearbyRequest.getDefaultInstance(), RecheckNearbyResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Nearby.SetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn. */
+    public static Method<SetNearbyFiltersRequest, SetNearbyFiltersResponse> setFilters() {
+      return new Method<>("Nearby.SetFilters", SetNearbyFiltersRequest.getDefaultInstance(), SetNearbyFiltersResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Nearby.GetFilters returns the caller's filters. */
+    public static Method<GetNearbyFiltersRequest, GetNearbyFiltersResponse> getFilters() {
+      return new Method<>("Nearby.GetFilters", GetNearbyFiltersRequest.getDefaultInstance(), GetNearbyFiltersResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Places are open groups and channels that an admin has put on the map. Their coordinates are exact and public. Users can preview a place with Groups.Get and join it with Groups.Join. Only adults can use the map. */
+  public static final class Places {
+    private Places() {}
+
+    /** Places.Put adds a group or channel to the map, or moves it. The caller must be an admin. Anyone must be able to join the conversation (`place_not_open`), and a group must have `history_hidden` set (`place_history_visible`). The place counts toward the caller's `places_per_person` limit (`too_many_places`), but other users cannot see who added it. <p>The place is removed if any of these conditions stops holding, if the caller loses access to the map, or if the conversation is dissolved. It is never restored automatically. Clients should show members that their group is on the map. */
+    public static Method<PutPlaceRequest, PutPlaceResponse> put() {
+      return new Method<>("Places.Put", PutPlaceRequest.getDefaultInstance(), PutPlaceResponse.getDefaultInstance(), 0, 1, 2);
+    }
+
+    /** Places.Remove takes a conversation off the map. Any admin may call it. It has no effect if the conversation is not on the map. */
+    public static Method<RemovePlaceRequest, RemovePlaceResponse> remove() {
+      return new Method<>("Places.Remove", RemovePlaceRequest.getDefaultInstance(), RemovePlaceResponse.getDefaultInstance(), 0, 1, 2);
+    }
+
+    /** Places.Get returns a conversation's location. It is available to members and to any user who can use the map. */
+    public static Method<GetPlaceRequest, GetPlaceResponse> get() {
+      return new Method<>("Places.Get", GetPlaceRequest.getDefaultInstance(), GetPlaceResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Places.Around returns a page of the places in a district. The caller must be an adult (`places_adults_only`), but does not need to be visible in Nearby. To find the closest places without revealing an exact position, query the user's district and its neighbors, then sort by distance on the device. */
+    public static Method<AroundPlacesRequest, AroundPlacesResponse> around() {
+      return new Method<>("Places.Around", AroundPlacesRequest.getDefaultInstance(), AroundPlacesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Places.Own lists the conversations that the caller has put on the map. It fails with `places_disabled` or `places_adults_only` if the caller cannot use the map. */
+    public static Method<OwnPlacesRequest, OwnPlacesResponse> own() {
+      return new Method<>("Places.Own", OwnPlacesRequest.getDefaultInstance(), OwnPlacesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Calls provides signaling for WebRTC voice and video calls. A direct conversation or a group has at most one call. Call Join and Servers, exchange session descriptions with Signal, and call Stay until you Leave. */
+  public static final class Calls {
+    private Calls() {}
+
+    /** Calls.Join starts a call, or joins the conversation's current call. To answer, set `call_id`: if that call has ended, Join fails with `call_ended` and rings no one. <p>It fails with `answered_elsewhere` if another of the caller's devices is in the call, and with `call_full`. A device that joins again, such as after a reload, gets a new participant ID. After 10 unanswered calls in an hour, starting another one fails with `too_many_unanswered_calls`. */
+    public static Method<JoinCallRequest, JoinCallResponse> join() {
+      return new Method<>("Calls.Join", JoinCallRequest.getDefaultInstance(), JoinCallResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Calls.Leave cancels, declines or hangs up. It does nothing if the call has ended. */
+    public static Method<LeaveCallRequest, LeaveCallResponse> leave() {
+      return new Method<>("Calls.Leave", LeaveCallRequest.getDefaultInstance(), LeaveCallResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Calls.Signal sends a CallSignaled event to another joined participant. The server never stores it, and it may be lost, so repeat it until the peer acknowledges it. */
+    public static Method<SignalCallRequest, SignalCallResponse> signal() {
+      return new Method<>("Calls.Signal", SignalCallRequest.getDefaultInstance(), SignalCallResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Calls.Stay is a joined device's heartbeat. Call it every 20 seconds; the server removes a device after 60 seconds without one. It fails with `call_ended` or `not_in_call`. */
+    public static Method<StayInCallRequest, StayInCallResponse> stay() {
+      return new Method<>("Calls.Stay", StayInCallRequest.getDefaultInstance(), StayInCallResponse.getDefaultInstance(), 0, 0, 1);
+    }
+
+    /** Calls.Get returns the conversation's current call. Call it when you open a chat, and after a reconnect. */
+    public static Method<GetCallRequest, GetCallResponse> get() {
+      return new Method<>("Calls.Get", GetCallRequest.getDefaultInstance(), GetCallResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Calls.ListIncoming returns the calls that are ringing for the caller. Call it after connecting. */
+    public static Method<ListIncomingCallsRequest, ListIncomingCallsResponse> listIncoming() {
+      return new Method<>("Calls.ListIncoming", ListIncomingCallsRequest.getDefaultInstance(), ListIncomingCallsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Calls.Servers returns the media servers and credentials for a joined device. Call it again before every ICE restart: if the call's relay is down, it moves the whole call to another one. <p>HTTP only. */
+    public static Method<CallServersRequest, CallServersResponse> servers() {
+      return new Method<>("Calls.Servers", CallServersRequest.getDefaultInstance(), CallServersResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
+    }
+  }
+
+  /** Catchup summarizes the messages that a user has missed. It selects highlights with simple heuristics instead of a language model, and gives the reasons for each choice. It stores nothing and does not mark messages as read. */
+  public static final class Catchup {
+    private Catchup() {}
+
+    /** Catchup.Missed returns the most important messages in a range of one conversation. The range defaults to the caller's unread messages. The caller must be able to read the conversation. */
+    public static Method<MissedRequest, MissedResponse> missed() {
+      return new Method<>("Catchup.Missed", MissedRequest.getDefaultInstance(), MissedResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Catchup.Overview summarizes up to 8 of the caller's unread chats, with up to 3 highlights each. Chats that mention the caller come first, then direct chats, then the rest by recency. Message requests and hidden chats are omitted. Muted and archived chats are included only if they mention the caller. */
+    public static Method<MissedOverviewRequest, MissedOverviewResponse> overview() {
+      return new Method<>("Catchup.Overview", MissedOverviewRequest.getDefaultInstance(), MissedOverviewResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Files manages images, voice messages, videos and documents. Upload a file to /v1/uploads, use its ref in a message or profile, and download it from /v1/files/&lt;ref&gt;. See the files guide for examples. */
+  public static final class Files {
+    private Files() {}
+
+    /** Files.Begin starts a resumable upload and returns the file's ref. It is equivalent to POST /v1/uploads. Send the content with PATCH /v1/uploads/&lt;ref&gt;. The file is deleted unless it is completed and used within `upload_ttl`. <p>It fails with `file_too_large` above `max_file_bytes`, with `file_quota_exceeded` above `file_quota_bytes`, and with `too_many_uploads` above `max_uploads`. */
+    public static Method<BeginFileRequest, BeginFileResponse> begin() {
+      return new Method<>("Files.Begin", BeginFileRequest.getDefaultInstance(), BeginFileResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Files.BeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users can call it and upload the file even while they are suspended. */
+    public static Method<BeginAttachmentRequest, BeginAttachmentResponse> beginAttachment() {
+      return new Method<>("Files.BeginAttachment", BeginAttachmentRequest.getDefaultInstance(), BeginAttachmentResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Files.List returns a page of the caller's files, newest first, along with the caller's storage usage and limits. */
+    public static Method<ListFilesRequest, ListFilesResponse> list() {
+      return new Method<>("Files.List", ListFilesRequest.getDefaultInstance(), ListFilesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Files.Delete deletes one of the caller's files or cancels its upload. Messages that contain the file remain, but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the caller's avatar. */
+    public static Method<DeleteFileRequest, DeleteFileResponse> delete() {
+      return new Method<>("Files.Delete", DeleteFileRequest.getDefaultInstance(), DeleteFileResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Files.Link returns a temporary URL that downloads a file without an access token, for use in media players and browser downloads. The URL expires after an hour, or sooner if the caller's token expires or the caller loses access to the file. A server key can access only reported files and tribe covers. <p>HTTP only. */
+    public static Method<LinkFileRequest, LinkFileResponse> link() {
+      return new Method<>("Files.Link", LinkFileRequest.getDefaultInstance(), LinkFileResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Files.Shared returns a page of a conversation's messages that have attachments, newest first. It includes only messages that the caller can read, and omits stickers, link previews and view-once images. */
+    public static Method<SharedFilesRequest, SharedFilesResponse> shared() {
+      return new Method<>("Files.Shared", SharedFilesRequest.getDefaultInstance(), SharedFilesResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Files.Open opens a view-once image, after which the calling device can download it for one minute. Each recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`. */
+    public static Method<OpenOnceRequest, OpenOnceResponse> open() {
+      return new Method<>("Files.Open", OpenOnceRequest.getDefaultInstance(), OpenOnceResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Files.Openable reports whether the caller can still open a view-once image, without opening it. */
+    public static Method<OpenableRequest, OpenableResponse> openable() {
+      return new Method<>("Files.Openable", OpenableRequest.getDefaultInstance(), OpenableResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+  }
+
+  /** EncryptedFiles stores the attachments of encrypted chats for `encrypted_file_ttl`. A file counts toward its uploader's storage, and is deleted with their account. The server does not record who downloaded a file, or which chat it belongs to. */
+  public static final class EncryptedFiles {
+    private EncryptedFiles() {}
+
+    /** EncryptedFiles.Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/&lt;id&gt;. Any signed-in user who knows the ID can then download it from /v1/encrypted-files/&lt;id&gt;. <p>It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's daily upload budget. <p>HTTP only. */
+    public static Method<BeginEncryptedFileRequest, BeginEncryptedFileResponse> begin() {
+      return new Method<>("EncryptedFiles.Begin", BeginEncryptedFileRequest.getDefaultInstance(), BeginEncryptedFileResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** EncryptedFiles.Delete deletes a file or cancels its upload. Deleting a missing file has no effect. <p>HTTP only. */
+    public static Method<DeleteEncryptedFileRequest, DeleteEncryptedFileResponse> delete() {
+      return new Method<>("EncryptedFiles.Delete", DeleteEncryptedFileRequest.getDefaultInstance(), DeleteEncryptedFileResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+  }
+
+  /** Pins manages a conversation's pinned messages, which are shared by all members. */
+  public static final class Pins {
+    private Pins() {}
+
+    /** Pins.Pin pins a message and emits Pinned. The caller needs the PIN right, which both users of a direct conversation have. Pinning a message again has no effect. It fails with `too_many_pins` beyond `max_pins`. */
+    public static Method<PinRequest, PinResponse> pin() {
+      return new Method<>("Pins.Pin", PinRequest.getDefaultInstance(), PinResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Pins.Unpin unpins one message or all messages, and emits Unpinned. The caller needs the PIN right. */
+    public static Method<UnpinRequest, UnpinResponse> unpin() {
+      return new Method<>("Pins.Unpin", UnpinRequest.getDefaultInstance(), UnpinResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Pins.List returns the pinned messages that the caller can see, newest message first. Current and former members can call it. */
+    public static Method<ListPinsRequest, ListPinsResponse> list() {
+      return new Method<>("Pins.List", ListPinsRequest.getDefaultInstance(), ListPinsResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+  }
+
+  /** Previews creates link previews. The server fetches a page for the sender, who attaches the result to a message as `text.preview`. Readers get the preview from this server, and never contact the site. */
+  public static final class Previews {
+    private Previews() {}
+
+    /** Previews.Fetch returns the title, description and image of a web page. The image is stored as one of the caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each limited to 5 seconds, 2 MiB and 3 redirects. <p>It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with `too_many_link_previews` beyond 30 calls per minute, or 3 at once. <p>HTTP only. */
+    public static Method<FetchPreviewRequest, FetchPreviewResponse> fetch() {
+      return new Method<>("Previews.Fetch", FetchPreviewRequest.getDefaultInstance(), FetchPreviewResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Previews.Set adds or removes the preview of one of the caller's text messages. It emits MessageEdited, but does not change `edited_at`. Use it when a message is sent before Fetch returns. <p>A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a minute after the message was sent or edited. */
+    public static Method<SetPreviewRequest, SetPreviewResponse> set() {
+      return new Method<>("Previews.Set", SetPreviewRequest.getDefaultInstance(), SetPreviewResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Previews.Settings reports whether the server fetches previews for the caller. */
+    public static Method<PreviewSettingsRequest, PreviewSettingsResponse> settings() {
+      return new Method<>("Previews.Settings", PreviewSettingsRequest.getDefaultInstance(), PreviewSettingsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Previews.SetEnabled turns Fetch on or off for all of the caller's devices. The caller still sees the previews that other users send. */
+    public static Method<SetPreviewsEnabledRequest, SetPreviewsEnabledResponse> setEnabled() {
+      return new Method<>("Previews.SetEnabled", SetPreviewsEnabledRequest.getDefaultInstance(), SetPreviewsEnabledResponse.getDefaultInstance(), 0, 1, 0);
+    }
+  }
+
+  /** Push sends notifications to a user's devices while the user is not using the app. <p>To set it up, obtain the user's consent to the purpose `push` (Consents.Give), get a token from the platform, and call Register. Call Register again each time the app starts. In a browser, subscribe with the `vapid_key` that Get returns. The device then receives each PushNotification as JSON. A message is pushed if it is still unread after 3 seconds, unless the app is in the foreground on one of the user's devices (SetForeground). <p>Web Push endpoints must be public HTTPS URLs. For testing, set `insecure_endpoints = true` in [tenants.&lt;name&gt;.push] to allow URLs such as http://127.0.0.1:8099/x, and `wait = "100ms"` to shorten the delay. */
+  public static final class Push {
+    private Push() {}
+
+    /** Push.Get returns the supported push providers, the caller's notification settings, and whether the calling device is registered. */
+    public static Method<GetPushRequest, GetPushResponse> get() {
+      return new Method<>("Push.Get", GetPushRequest.getDefaultInstance(), GetPushResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Push.Register stores a push token for the calling device, replacing any previous token. It fails with `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if the provider is not configured. <p>The token is deleted when:   - the device signs in again, is signed out or is forgotten   - another device or account registers the same token   - the user withdraws consent   - the provider reports that the token is invalid   - it has not been registered again within `push_token_ttl` (270 days by default) */
+    public static Method<RegisterPushRequest, RegisterPushResponse> register() {
+      return new Method<>("Push.Register", RegisterPushRequest.getDefaultInstance(), RegisterPushResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Push.Unregister deletes the calling device's push token, if it has one. */
+    public static Method<UnregisterPushRequest, UnregisterPushResponse> unregister() {
+      return new Method<>("Push.Unregister", UnregisterPushRequest.getDefaultInstance(), UnregisterPushResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Push.SetSettings replaces the caller's notification settings, which apply to all of the caller's devices. To mute a single conversation, use Dialogs.SetMuted. */
+    public static Method<SetPushSettingsRequest, SetPushSettingsResponse> setSettings() {
+      return new Method<>("Push.SetSettings", SetPushSettingsRequest.getDefaultInstance(), SetPushSettingsResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Push.SetForeground reports whether the app is in the foreground on this device. Call it whenever the app is shown or hidden, and every 45 seconds while it is shown, even on a device without a push token. <p>After `foreground: true`, notifications for all of the user's devices are held for up to a minute. The next call discards them, since the user was active. If there is no further call, or the user goes offline, they are delivered. <p>Each call also retracts notifications for messages that the user has read from the user's other devices. Browsers are excluded, because they penalize pushes that display nothing. The app must clear notifications on the calling device itself. */
+    public static Method<SetForegroundRequest, SetForegroundResponse> setForeground() {
+      return new Method<>("Push.SetForeground", SetForegroundRequest.getDefaultInstance(), SetForegroundResponse.getDefaultInstance(), 0, 0, 0);
+    }
+
+    /** Push.SetNotifyAll sets whether the caller is notified of every message in a large conversation. By default, large conversations push only mentions. The caller must be a member. */
+    public static Method<SetNotifyAllRequest, SetNotifyAllResponse> setNotifyAll() {
+      return new Method<>("Push.SetNotifyAll", SetNotifyAllRequest.getDefaultInstance(), SetNotifyAllResponse.getDefaultInstance(), 0, 1, 2);
+    }
+
+    /** Push.GetNotifyAll returns the caller's SetNotifyAll setting for a conversation. */
+    public static Method<GetNotifyAllRequest, GetNotifyAllResponse> getNotifyAll() {
+      return new Method<>("Push.GetNotifyAll", GetNotifyAllRequest.getDefaultInstance(), GetNotifyAllResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+  }
+
+  /** Reactions manages emoji reactions to messages, and likes on posts and comments. */
+  public static final class Reactions {
+    private Reactions() {}
+
+    /** Reactions.React replaces the caller's reactions to a message. It emits Reacted, except in a tribe. The caller needs the REACT right, but any member can remove all of their reactions. Tribe posts and comments accept only a like (❤️). <p>It fails with `too_many_reactions` beyond `max_reactions_by_user`, and with `too_many_distinct_reactions` beyond `max_reactions_by_message`. */
+    public static Method<ReactRequest, ReactResponse> react() {
+      return new Method<>("Reactions.React", ReactRequest.getDefaultInstance(), ReactResponse.getDefaultInstance(), 0, 2, 1);
+    }
+
+    /** Reactions.List returns the reaction counts and the caller's own reactions for up to `history_page` messages. Current and former members can call it. */
+    public static Method<ListReactionsRequest, ListReactionsResponse> list() {
+      return new Method<>("Reactions.List", ListReactionsRequest.getDefaultInstance(), ListReactionsResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Reactions.Actors returns a page of the users who reacted to a message. In a channel, only admins can call it (`subscribers_hidden`), and in a tribe, only the post's author (`post_reactors_hidden`). It is not available for comments (`comment_reactors_hidden`). */
+    public static Method<ReactionActorsRequest, ReactionActorsResponse> actors() {
+      return new Method<>("Reactions.Actors", ReactionActorsRequest.getDefaultInstance(), ReactionActorsResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+  }
+
+  /** Reminders notifies the caller about a message at a time of their choice. Reminders are private, and store only a reference to the message. */
+  public static final class Reminders {
+    private Reminders() {}
+
+    /** Reminders.Set creates or reschedules a reminder for a message that the caller can read. When it is due, the caller's devices receive one ReminderDue event and a push notification. It fails with `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be deleted first. */
+    public static Method<SetReminderRequest, SetReminderResponse> set() {
+      return new Method<>("Reminders.Set", SetReminderRequest.getDefaultInstance(), SetReminderResponse.getDefaultInstance(), 0, 1, 2);
+    }
+
+    /** Reminders.Cancel deletes one of the caller's reminders, whether pending or due. It succeeds even if the reminder does not exist. */
+    public static Method<CancelReminderRequest, CancelReminderResponse> cancel() {
+      return new Method<>("Reminders.Cancel", CancelReminderRequest.getDefaultInstance(), CancelReminderResponse.getDefaultInstance(), 0, 1, 2);
+    }
+
+    /** Reminders.List returns all of the caller's reminders, earliest first. Due reminders are kept for `reminder_ttl`. */
+    public static Method<ListRemindersRequest, ListRemindersResponse> list() {
+      return new Method<>("Reminders.List", ListRemindersRequest.getDefaultInstance(), ListRemindersResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Search finds messages, files, users and conversations in the caller's own chats and contacts. Results include only content that the caller can already see. Queries are not stored. */
+  public static final class Search {
+    private Search() {}
+
+    /** Search.Messages searches the messages, posts and comments in all of the caller's chats, newest first. Matching comments are listed directly before their post. It fails with `search_query_required` if the filter has no words, author or kind. <p>Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each tribe or page are searched. Use Within to search the rest. */
+    public static Method<SearchMessagesRequest, SearchMessagesResponse> messages() {
+      return new Method<>("Search.Messages", SearchMessagesRequest.getDefaultInstance(), SearchMessagesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Search.Within searches a single conversation that the caller can read. For a tribe or page, it covers both posts and comments. Results are ordered as in Messages. */
+    public static Method<SearchWithinRequest, SearchMessagesResponse> within() {
+      return new Method<>("Search.Within", SearchWithinRequest.getDefaultInstance(), SearchMessagesResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Search.Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any other user is found only by exact username, or with MemberDirectory.Search. */
+    public static Method<SearchNamesRequest, SearchNamesResponse> names() {
+      return new Method<>("Search.Names", SearchNamesRequest.getDefaultInstance(), SearchNamesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Search.Members searches the members of a group, channel or tribe by name. It finds only members whom Groups.Members lists for the caller. */
+    public static Method<SearchMembersRequest, SearchMembersResponse> members() {
+      return new Method<>("Search.Members", SearchMembersRequest.getDefaultInstance(), SearchMembersResponse.getDefaultInstance(), Method.Query, 0, 1);
+    }
+
+    /** Search.Frequent returns the users and groups that the caller messages most. Recent messages count more: a message's weight decays to about a third in 4 weeks. The list is computed on each call and never stored. */
+    public static Method<FrequentRequest, FrequentResponse> frequent() {
+      return new Method<>("Search.Frequent", FrequentRequest.getDefaultInstance(), FrequentResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Search.SetFrequent turns the caller's lists of frequent chats and inline bots on or off. After they are turned back on, only new messages count. */
+    public static Method<SetFrequentRequest, SetFrequentResponse> setFrequent() {
+      return new Method<>("Search.SetFrequent", SetFrequentRequest.getDefaultInstance(), SetFrequentResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Search.ForgetFrequent removes a chat from the caller's list of frequent chats. The chat can reappear if the caller sends new messages to it. */
+    public static Method<ForgetFrequentRequest, ForgetFrequentResponse> forgetFrequent() {
+      return new Method<>("Search.ForgetFrequent", ForgetFrequentRequest.getDefaultInstance(), ForgetFrequentResponse.getDefaultInstance(), 0, 1, 2);
     }
   }
 
@@ -2561,21 +2166,6 @@ public final class Api {
     }
   }
 
-  /** Terms serves a tenant's terms, which include at least a privacy notice, and records their acceptance. If the tenant enables `accept_terms`, users must accept them before using the server. <p>When Devices.Requirements returns ACCEPT_TERMS, show the text from Get with buttons to accept and to sign out (Devices.SignOut). If the user accepted an earlier version, show `changes` first. These methods work over HTTP before acceptance. Also make the text available in the settings, and announce upcoming changes when `next` is set. */
-  public static final class Terms {
-    private Terms() {}
-
-    /** Terms.Get returns a version of the terms, and how it differs from the version that the caller last accepted. */
-    public static Method<GetTermsRequest, GetTermsResponse> get() {
-      return new Method<>("Terms.Get", GetTermsRequest.getDefaultInstance(), GetTermsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
-    }
-
-    /** Terms.Accept records that the caller accepts the current terms. It is idempotent, and fails with `terms_changed` if `version` is not current. Consents.History lists past acceptances under the purpose "terms". */
-    public static Method<AcceptTermsRequest, AcceptTermsResponse> accept() {
-      return new Method<>("Terms.Accept", AcceptTermsRequest.getDefaultInstance(), AcceptTermsResponse.getDefaultInstance(), Method.Always, 1, 0);
-    }
-  }
-
   /** Timers manages disappearing messages and scheduled messages. */
   public static final class Timers {
     private Timers() {}
@@ -2611,91 +2201,6 @@ public final class Api {
     }
   }
 
-  /** Translations translates messages and transcribes voice messages and videos, for the caller only. An external provider receives the text and target language, or the audio, without user or conversation IDs. <p>Protected messages, disappearing messages and messages whose author disallows SHOW_TO_ASSISTANT are never sent to the provider. The server does not store results, and clients should delete them along with the message. */
-  public static final class Translations {
-    private Translations() {}
-
-    /** Translations.Capabilities returns the translation and transcription providers, and the supported target languages. <p>HTTP only. */
-    public static Method<TranslationCapabilitiesRequest, TranslationCapabilitiesResponse> capabilities() {
-      return new Method<>("Translations.Capabilities", TranslationCapabilitiesRequest.getDefaultInstance(), TranslationCapabilitiesResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query, 0, 0);
-    }
-
-    /** Translations.Translate translates the text or caption of a message or post that the caller can read. To translate a whole chat, call it for each message as it scrolls into view. The result is machine-generated, so render it as plain text. <p>It fails with `translation_consent_required` without the "translation" consent, and with `daily_translation_limit_reached` beyond `translated_chars_per_day`. <p>HTTP only. */
-    public static Method<TranslateRequest, TranslateResponse> translate() {
-      return new Method<>("Translations.Translate", TranslateRequest.getDefaultInstance(), TranslateResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
-    }
-
-    /** Translations.Transcribe converts a voice message or a video of up to 5 minutes to text. The provider receives only the audio track. The caller must be able to read the message, and the call can take several minutes. <p>It fails with `transcription_consent_required` without the "transcription" consent, and with `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium, other users get `premium_required`. <p>HTTP only. */
-    public static Method<TranscribeRequest, TranscribeResponse> transcribe() {
-      return new Method<>("Translations.Transcribe", TranscribeRequest.getDefaultInstance(), TranscribeResponse.getDefaultInstance(), Method.HTTPOnly, 0, 1);
-    }
-  }
-
-  /** Processors lists the third parties that can receive the tenant's data from this server. */
-  public static final class Processors {
-    private Processors() {}
-
-    /** Processors.List returns all data processors, based on the server's current configuration. Any user, or a server key with read access, can call it. <p>HTTP only. */
-    public static Method<ListProcessorsRequest, ListProcessorsResponse> list() {
-      return new Method<>("Processors.List", ListProcessorsRequest.getDefaultInstance(), ListProcessorsResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly | Method.Query, 0, 0);
-    }
-  }
-
-  /** Tribes are communities: conversations whose messages are posts (see Posts). Use the Groups service to join or leave a tribe and to manage its members and roles. */
-  public static final class Tribes {
-    private Tribes() {}
-
-    /** Tribes.Create creates a tribe owned by the caller, with one custom role named "Moderator". A user can own up to `max_tribes_owned` tribes (`too_many_owned_tribes`). <p>The name of a listed or public tribe must not look like that of another listed or public tribe (`tribe_name_taken`). Minors can create only hidden tribes without a home area (`tribe_setting_adults_only`). */
-    public static Method<CreateTribeRequest, CreateTribeResponse> create() {
-      return new Method<>("Tribes.Create", CreateTribeRequest.getDefaultInstance(), CreateTribeResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Tribes.Get returns a tribe's profile and the caller's membership. A hidden tribe is visible only to members and to users with an invitation or invite link; other users get `conversation_not_found`. */
-    public static Method<GetTribeRequest, GetTribeResponse> get() {
-      return new Method<>("Tribes.Get", GetTribeRequest.getDefaultInstance(), GetTribeResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Tribes.List returns the tribes that the caller is a member of. Refresh it on DialogJoined and DialogLeft. */
-    public static Method<ListTribesRequest, ListTribesResponse> list() {
-      return new Method<>("Tribes.List", ListTribesRequest.getDefaultInstance(), ListTribesResponse.getDefaultInstance(), Method.Query, 0, 0);
-    }
-
-    /** Tribes.Change updates a tribe's profile or settings, with the same validation as Create. It requires CHANGE_INFO for the name, description, rules, tags and cover, and CHANGE_SETTINGS for the other fields. */
-    public static Method<ChangeTribeRequest, ChangeTribeResponse> change() {
-      return new Method<>("Tribes.Change", ChangeTribeRequest.getDefaultInstance(), ChangeTribeResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Tribes.Dissolve schedules a tribe for deletion after `tribe_grace_period`, and notifies its members. Only the owner can call it, and repeating the call has no effect. <p>During the grace period, members can read and leave, but no one can write or join. Afterward, the tribe's posts are permanently deleted and its groups are dissolved. */
-    public static Method<DissolveTribeRequest, DissolveTribeResponse> dissolve() {
-      return new Method<>("Tribes.Dissolve", DissolveTribeRequest.getDefaultInstance(), DissolveTribeResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Tribes.Restore cancels a tribe's deletion during the grace period. Only the owner can call it. */
-    public static Method<RestoreTribeRequest, RestoreTribeResponse> restore() {
-      return new Method<>("Tribes.Restore", RestoreTribeRequest.getDefaultInstance(), RestoreTribeResponse.getDefaultInstance(), 0, 2, 1);
-    }
-
-    /** Tribes.MembershipLog lists when users joined and left a tribe, newest first. Users can always list their own records. Listing other users' records requires the SEE_LOG right. */
-    public static Method<MembershipLogRequest, MembershipLogResponse> membershipLog() {
-      return new Method<>("Tribes.MembershipLog", MembershipLogRequest.getDefaultInstance(), MembershipLogResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Tribes.CreateGroup creates a group in a tribe, owned by the caller. It requires the SEND right in the tribe. Only tribe members can join the group, and rights denied in the tribe are also denied in the group. <p>A tribe can have up to 50 groups (`too_many_tribe_groups`), and a member who is not a moderator can create up to 5. */
-    public static Method<CreateTribeGroupRequest, CreateTribeGroupResponse> createGroup() {
-      return new Method<>("Tribes.CreateGroup", CreateTribeGroupRequest.getDefaultInstance(), CreateTribeGroupResponse.getDefaultInstance(), 0, 1, 0);
-    }
-
-    /** Tribes.Groups lists the groups of a tribe. The caller must be a member of the tribe. Invite-only groups are included only if the caller is in them or has the DELETE_MESSAGES right. */
-    public static Method<TribeGroupsRequest, TribeGroupsResponse> groups() {
-      return new Method<>("Tribes.Groups", TribeGroupsRequest.getDefaultInstance(), TribeGroupsResponse.getDefaultInstance(), Method.Query, 0, 1);
-    }
-
-    /** Tribes.RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
-    public static Method<RemoveTribeGroupRequest, RemoveTribeGroupResponse> removeGroup() {
-      return new Method<>("Tribes.RemoveGroup", RemoveTribeGroupRequest.getDefaultInstance(), RemoveTribeGroupResponse.getDefaultInstance(), 0, 2, 1);
-    }
-  }
-
   /** Typing shows a conversation's members that a user is typing, recording or uploading. */
   public static final class Typing {
     private Typing() {}
@@ -2706,28 +2211,523 @@ public final class Api {
     }
   }
 
-  /** Vault stores data that a user's devices have encrypted for each other, such as backups and Passport documents. Replacing the user's identity empties it. See the encryption guide. */
-  public static final class Vault {
-    private Vault() {}
+  /** Staff manages the users who review cases for the whole tenant. The audit log records every change of roles. See the staff guide. */
+  public static final class Staff {
+    private Staff() {}
 
-    /** Vault.Put creates or replaces an item, and emits VaultChanged. It fails with `vault_version_conflict` if another device has changed the item since it was read, and with `vault_full` beyond 64 items. */
-    public static Method<PutVaultItemRequest, PutVaultItemResponse> put() {
-      return new Method<>("Vault.Put", PutVaultItemRequest.getDefaultInstance(), PutVaultItemResponse.getDefaultInstance(), 0, 1, 0);
+    /** Staff.Roles returns the roles that the caller can use. A server key that acts as a user has none. */
+    public static Method<StaffRolesRequest, StaffRolesResponse> roles() {
+      return new Method<>("Staff.Roles", StaffRolesRequest.getDefaultInstance(), StaffRolesResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Vault.Get returns an item, or fails with `vault_item_not_found`. */
-    public static Method<GetVaultItemRequest, VaultEntry> get() {
-      return new Method<>("Vault.Get", GetVaultItemRequest.getDefaultInstance(), VaultEntry.getDefaultInstance(), Method.Query, 0, 0);
+    /** Staff.List returns all members of staff, sorted by user ID. It requires the ADMIN role. */
+    public static Method<ListStaffRequest, ListStaffResponse> list() {
+      return new Method<>("Staff.List", ListStaffRequest.getDefaultInstance(), ListStaffResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Vault.List returns all items, without their `data`. */
-    public static Method<ListVaultRequest, ListVaultResponse> list() {
-      return new Method<>("Vault.List", ListVaultRequest.getDefaultInstance(), ListVaultResponse.getDefaultInstance(), Method.Query, 0, 0);
+    /** Staff.Set replaces another user's roles, shortly after it returns. It requires the ADMIN role. */
+    public static Method<SetStaffRolesRequest, SetStaffRolesResponse> set() {
+      return new Method<>("Staff.Set", SetStaffRolesRequest.getDefaultInstance(), SetStaffRolesResponse.getDefaultInstance(), 0, 1, 0);
     }
 
-    /** Vault.Delete deletes an item and its file, and emits VaultChanged. Deleting a missing item has no effect. */
-    public static Method<DeleteVaultItemRequest, DeleteVaultItemResponse> delete() {
-      return new Method<>("Vault.Delete", DeleteVaultItemRequest.getDefaultInstance(), DeleteVaultItemResponse.getDefaultInstance(), 0, 1, 0);
+    /** Staff.Grant replaces a user's roles with a server key. The user need not have signed in yet. <p>HTTP only. Requires a server key. */
+    public static Method<GrantStaffRolesRequest, GrantStaffRolesResponse> grant() {
+      return new Method<>("Staff.Grant", GrantStaffRolesRequest.getDefaultInstance(), GrantStaffRolesResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
+    }
+  }
+
+  /** Audit reads the tamper-evident log of what staff and operators did. See the staff guide. */
+  public static final class Audit {
+    private Audit() {}
+
+    /** Audit.List returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries about the caller. With a filter, a page can be empty and still have a cursor. */
+    public static Method<ListAuditRequest, ListAuditResponse> list() {
+      return new Method<>("Audit.List", ListAuditRequest.getDefaultInstance(), ListAuditResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Audit.Mine returns the latest actions that concern the caller, newest first. It omits open cases and confidential orders, and does not identify the member of staff. */
+    public static Method<MyAuditRequest, MyAuditResponse> mine() {
+      return new Method<>("Audit.Mine", MyAuditRequest.getDefaultInstance(), MyAuditResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Audit.Checkpoint returns a signed hash of the whole log. Store it outside the server, and pass it to `kith audit verify` later. It requires the AUDITOR role or a server key. */
+    public static Method<AuditCheckpointRequest, AuditCheckpointResponse> checkpoint() {
+      return new Method<>("Audit.Checkpoint", AuditCheckpointRequest.getDefaultInstance(), AuditCheckpointResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** ServiceMessages sends the operator's announcements. Each recipient gets them in a read-only conversation of type SERVICE, which no other method can create or write to. See the service messages guide. <p>Send and Cancel require the ADMIN staff role or a server key. Get, List and dry runs are also open to the PRIVACY role. */
+  public static final class ServiceMessages {
+    private ServiceMessages() {}
+
+    /** ServiceMessages.Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices need a second approver, so they are sent with Cases.Decide instead. */
+    public static Method<SendServiceMessageRequest, SendServiceMessageResponse> send() {
+      return new Method<>("ServiceMessages.Send", SendServiceMessageRequest.getDefaultInstance(), SendServiceMessageResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** ServiceMessages.Get returns a service message or a dry run, with its progress. */
+    public static Method<GetServiceMessageRequest, GetServiceMessageResponse> get() {
+      return new Method<>("ServiceMessages.Get", GetServiceMessageRequest.getDefaultInstance(), GetServiceMessageResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** ServiceMessages.List returns service messages, newest first. It omits dry runs, so a page can be short. */
+    public static Method<ListServiceMessagesRequest, ListServiceMessagesResponse> list() {
+      return new Method<>("ServiceMessages.List", ListServiceMessagesRequest.getDefaultInstance(), ListServiceMessagesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** ServiceMessages.Cancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled. */
+    public static Method<CancelServiceMessageRequest, CancelServiceMessageResponse> cancel() {
+      return new Method<>("ServiceMessages.Cancel", CancelServiceMessageRequest.getDefaultInstance(), CancelServiceMessageResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** ServiceMessages.GetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead. */
+    public static Method<GetServiceSettingsRequest, GetServiceSettingsResponse> getSettings() {
+      return new Method<>("ServiceMessages.GetSettings", GetServiceSettingsRequest.getDefaultInstance(), GetServiceSettingsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** ServiceMessages.SetSettings opts the caller out of surveys, or back in. */
+    public static Method<SetServiceSettingsRequest, SetServiceSettingsResponse> setSettings() {
+      return new Method<>("ServiceMessages.SetSettings", SetServiceSettingsRequest.getDefaultInstance(), SetServiceSettingsResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** ServiceMessages.SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat, it is available to suspended users. */
+    public static Method<SecurityNoticesRequest, SecurityNoticesResponse> securityNotices() {
+      return new Method<>("ServiceMessages.SecurityNotices", SecurityNoticesRequest.getDefaultInstance(), SecurityNoticesResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+  }
+
+  /** DataRights carries out the decisions on users' privacy requests. To make a request, call Cases.Open with the kind RIGHTS. See the guide to rights requests. */
+  public static final class DataRights {
+    private DataRights() {}
+
+    /** DataRights.GetRestriction returns whether the processing of the caller's data is restricted at their request. */
+    public static Method<GetProcessingRestrictionRequest, GetProcessingRestrictionResponse> getRestriction() {
+      return new Method<>("DataRights.GetRestriction", GetProcessingRestrictionRequest.getDefaultInstance(), GetProcessingRestrictionResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** DataRights.EndRestriction ends the restriction, if there is one. It does not restore the withdrawn consents. */
+    public static Method<EndProcessingRestrictionRequest, EndProcessingRestrictionResponse> endRestriction() {
+      return new Method<>("DataRights.EndRestriction", EndProcessingRestrictionRequest.getDefaultInstance(), EndProcessingRestrictionResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+  }
+
+  /** Cases tracks reports, appeals, support requests, rights requests, legal orders and incidents. See the moderation guide. <p>Users call Open, Reply, Get and Mine, even while they are suspended. The other methods are for reviewers: staff with the role of the case's queue, a tribe's moderators, and server keys. A case that the caller may not see fails with `case_not_found`. */
+  public static final class Cases {
+    private Cases() {}
+
+    /** Cases.Open opens a support or rights request for the caller. Privacy staff can also open a rights request for another user, a legal case or an incident. To report abuse, use Reports.Send. A user's rights request fails with `identity_confirmation_required` unless they have recently confirmed a credential. */
+    public static Method<OpenCaseRequest, OpenCaseResponse> open() {
+      return new Method<>("Cases.Open", OpenCaseRequest.getDefaultInstance(), OpenCaseResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Cases.Reply adds a message from the requester, a reviewer's reply to the requester, or a note for reviewers. */
+    public static Method<ReplyToCaseRequest, ReplyToCaseResponse> reply() {
+      return new Method<>("Cases.Reply", ReplyToCaseRequest.getDefaultInstance(), ReplyToCaseResponse.getDefaultInstance(), Method.Always, 2, 0);
+    }
+
+    /** Cases.Get returns a case and the entries that the caller can read, oldest first. Staff and server keys must call Claim first (`case_claim_required`). */
+    public static Method<GetCaseRequest, GetCaseResponse> get() {
+      return new Method<>("Cases.Get", GetCaseRequest.getDefaultInstance(), GetCaseResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Cases.Mine lists the caller's reports, appeals and requests, most recently updated first. */
+    public static Method<MyCasesRequest, MyCasesResponse> mine() {
+      return new Method<>("Cases.Mine", MyCasesRequest.getDefaultInstance(), MyCasesResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Cases.MarkRead clears the `unread` flag of one of the caller's cases. */
+    public static Method<MarkCaseReadRequest, MarkCaseReadResponse> markRead() {
+      return new Method<>("Cases.MarkRead", MarkCaseReadRequest.getDefaultInstance(), MarkCaseReadResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
+    /** Cases.List returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns no personal data, and omits cases about the caller. */
+    public static Method<ListCasesRequest, ListCasesResponse> list() {
+      return new Method<>("Cases.List", ListCasesRequest.getDefaultInstance(), ListCasesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Cases.Claim records the caller's access in the audit log, and lets them read the case for 15 minutes. Unless another reviewer has claimed the case, it also reserves the decision for that time. A tribe's moderators do not need to claim cases. */
+    public static Method<ClaimCaseRequest, ClaimCaseResponse> claim() {
+      return new Method<>("Cases.Claim", ClaimCaseRequest.getDefaultInstance(), ClaimCaseResponse.getDefaultInstance(), 0, 2, 0);
+    }
+
+    /** Cases.Move transfers a case to another staff queue. A tribe's moderators use it to escalate a case to staff. A support request that moves to the privacy queue becomes a rights request. */
+    public static Method<MoveCaseRequest, MoveCaseResponse> move() {
+      return new Method<>("Cases.Move", MoveCaseRequest.getDefaultInstance(), MoveCaseResponse.getDefaultInstance(), 0, 2, 0);
+    }
+
+    /** Cases.Extend doubles the time allowed for a case. Staff can do this once. */
+    public static Method<ExtendCaseRequest, ExtendCaseResponse> extend() {
+      return new Method<>("Cases.Extend", ExtendCaseRequest.getDefaultInstance(), ExtendCaseResponse.getDefaultInstance(), 0, 2, 0);
+    }
+
+    /** Cases.Decide applies a decision and closes the case. It fails with `case_already_decided` if another decision came first. A decision that needs a second approver becomes the case's `proposal` instead. If a tribe's moderator decides a case that is also in a staff queue, it stays open for staff. */
+    public static Method<DecideCaseRequest, DecideCaseResponse> decide() {
+      return new Method<>("Cases.Decide", DecideCaseRequest.getDefaultInstance(), DecideCaseResponse.getDefaultInstance(), 0, 2, 0);
+    }
+
+    /** Cases.Approve applies or rejects another reviewer's proposal. Its author can only reject it. */
+    public static Method<ApproveCaseRequest, ApproveCaseResponse> approve() {
+      return new Method<>("Cases.Approve", ApproveCaseRequest.getDefaultInstance(), ApproveCaseResponse.getDefaultInstance(), 0, 2, 0);
+    }
+  }
+
+  /** Reports lets users report abuse. All reports about one item form a case, which a tribe's moderators or the tenant's staff decide with the Cases service. See the reports guide. */
+  public static final class Reports {
+    private Reports() {}
+
+    /** Reports.Send reports a message, post, comment, album item, conversation or user that the caller can see, and copies it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not told who sent the report. <p>A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`). */
+    public static Method<SendReportRequest, SendReportResponse> send() {
+      return new Method<>("Reports.Send", SendReportRequest.getDefaultInstance(), SendReportResponse.getDefaultInstance(), 0, 2, 1);
+    }
+  }
+
+  /** Sanctions shows users the measures that moderators have taken against them, and lets them appeal. Moderators impose a sanction with Cases.Decide. See the sanctions guide. */
+  public static final class Sanctions {
+    private Sanctions() {}
+
+    /** Sanctions.List returns the caller's sanctions: active ones first, then newest first. It never identifies a reporter or a reviewer. */
+    public static Method<ListSanctionsRequest, ListSanctionsResponse> list() {
+      return new Method<>("Sanctions.List", ListSanctionsRequest.getDefaultInstance(), ListSanctionsResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
+    }
+
+    /** Sanctions.Appeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision. */
+    public static Method<AppealSanctionRequest, AppealSanctionResponse> appeal() {
+      return new Method<>("Sanctions.Appeal", AppealSanctionRequest.getDefaultInstance(), AppealSanctionResponse.getDefaultInstance(), Method.Always, 2, 0);
+    }
+
+    /** Sanctions.History lists the sanctions of the user that a case is about. The case must be in the moderation queue, and the caller must have claimed it. */
+    public static Method<SanctionHistoryRequest, ListSanctionsResponse> history() {
+      return new Method<>("Sanctions.History", SanctionHistoryRequest.getDefaultInstance(), ListSanctionsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Sanctions.Lift undoes one of the sanctions that History returns, without an appeal. The case can be closed. */
+    public static Method<LiftSanctionRequest, LiftSanctionResponse> lift() {
+      return new Method<>("Sanctions.Lift", LiftSanctionRequest.getDefaultInstance(), LiftSanctionResponse.getDefaultInstance(), 0, 2, 0);
+    }
+  }
+
+  /** Developers stores the contact details and the apps of the users of the tenant `developers`. */
+  public static final class Developers {
+    private Developers() {}
+
+    /** Developers.Set replaces the caller's contact details. Other developers cannot see them. */
+    public static Method<SetDeveloperRequest, SetDeveloperResponse> set() {
+      return new Method<>("Developers.Set", SetDeveloperRequest.getDefaultInstance(), SetDeveloperResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+  }
+
+  /** Apps is the API of the developer portal. Only users of the tenant `developers` can call it, and only for their own apps. Each app is a tenant. In requests, `app` is the app's name, and an unknown name fails with `app_not_found`. To download an app's data as a ZIP file, send GET /v1/apps/{app}/export. */
+  public static final class Apps {
+    private Apps() {}
+
+    /** Apps.List returns the caller's contact details and apps, and the plans on offer. <p>HTTP only. */
+    public static Method<ListAppsRequest, ListAppsResponse> list() {
+      return new Method<>("Apps.List", ListAppsRequest.getDefaultInstance(), ListAppsResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly | Method.Query, 0, 0);
+    }
+
+    /** Apps.Create creates an app on the default plan, and returns its client secret. Call Developers.Set first. <p>HTTP only. */
+    public static Method<CreateAppRequest, CreateAppResponse> create() {
+      return new Method<>("Apps.Create", CreateAppRequest.getDefaultInstance(), CreateAppResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.Get returns an app with its settings and its valid client secrets. <p>HTTP only. */
+    public static Method<GetAppRequest, GetAppResponse> get() {
+      return new Method<>("Apps.Get", GetAppRequest.getDefaultInstance(), GetAppResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly | Method.Query, 0, 0);
+    }
+
+    /** Apps.Set changes the settings that Get lists. If any setting is invalid, nothing changes. <p>HTTP only. */
+    public static Method<SetAppRequest, SetAppResponse> set() {
+      return new Method<>("Apps.Set", SetAppRequest.getDefaultInstance(), SetAppResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.RotateSecret returns a new client secret, and revokes the earlier ones after a grace period. <p>HTTP only. */
+    public static Method<RotateAppSecretRequest, RotateAppSecretResponse> rotateSecret() {
+      return new Method<>("Apps.RotateSecret", RotateAppSecretRequest.getDefaultInstance(), RotateAppSecretResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.Usage returns an app's quotas and its daily usage. <p>HTTP only. */
+    public static Method<AppUsageRequest, AppUsageResponse> usage() {
+      return new Method<>("Apps.Usage", AppUsageRequest.getDefaultInstance(), AppUsageResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query, 0, 0);
+    }
+
+    /** Apps.Link returns a link that opens the web client as an existing user of the app, for one hour. <p>HTTP only. */
+    public static Method<AppLinkRequest, AppLinkResponse> link() {
+      return new Method<>("Apps.Link", AppLinkRequest.getDefaultInstance(), AppLinkResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.Delete permanently deletes an app with all its data, and ends its subscription without a refund. <p>HTTP only. */
+    public static Method<DeleteAppRequest, DeleteAppResponse> delete() {
+      return new Method<>("Apps.Delete", DeleteAppRequest.getDefaultInstance(), DeleteAppResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.Callbacks returns an app's callback rules and their recent deliveries. <p>HTTP only. */
+    public static Method<AppCallbacksRequest, AppCallbacksResponse> callbacks() {
+      return new Method<>("Apps.Callbacks", AppCallbacksRequest.getDefaultInstance(), AppCallbacksResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query, 0, 0);
+    }
+
+    /** Apps.AddCallback adds a callback rule, and returns its secret. The URL must be a public HTTPS address. <p>HTTP only. */
+    public static Method<AddAppCallbackRequest, AddAppCallbackResponse> addCallback() {
+      return new Method<>("Apps.AddCallback", AddAppCallbackRequest.getDefaultInstance(), AddAppCallbackResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.RemoveCallback removes a callback rule. <p>HTTP only. */
+    public static Method<RemoveAppCallbackRequest, RemoveAppCallbackResponse> removeCallback() {
+      return new Method<>("Apps.RemoveCallback", RemoveAppCallbackRequest.getDefaultInstance(), RemoveAppCallbackResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.ReplayCallbacks retries an app's failed post-send callbacks now. <p>HTTP only. */
+    public static Method<ReplayAppCallbacksRequest, ReplayAppCallbacksResponse> replayCallbacks() {
+      return new Method<>("Apps.ReplayCallbacks", ReplayAppCallbacksRequest.getDefaultInstance(), ReplayAppCallbacksResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.Subscribe returns the URL of the provider's checkout page for a paid plan. It fails with `app_already_subscribed` until the app's current subscription has ended. <p>HTTP only. */
+    public static Method<SubscribeAppRequest, SubscribeAppResponse> subscribe() {
+      return new Method<>("Apps.Subscribe", SubscribeAppRequest.getDefaultInstance(), SubscribeAppResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.SetRenewal cancels or resumes an app's subscription. After a cancellation, the app returns to the default plan at the end of the paid period. <p>HTTP only. */
+    public static Method<SetAppRenewalRequest, SetAppRenewalResponse> setRenewal() {
+      return new Method<>("Apps.SetRenewal", SetAppRenewalRequest.getDefaultInstance(), SetAppRenewalResponse.getDefaultInstance(), Method.Always | Method.HTTPOnly, 0, 0);
+    }
+
+    /** Apps.Refresh fetches an app's subscription from the provider. Call it after checkout, because the provider's webhook can be late. <p>HTTP only. */
+    public static Method<RefreshAppRequest, RefreshAppResponse> refresh() {
+      return new Method<>("Apps.Refresh", RefreshAppRequest.getDefaultInstance(), RefreshAppResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
+    }
+  }
+
+  /** Users lets an app's backend manage users. All its methods require a server key. For other tasks, the backend calls the regular methods on a user's behalf with the Kith-User header: for example, Profiles.Change to rename the user, Devices.SignOut to sign them out, or Accounts.Delete to delete their account. */
+  public static final class Users {
+    private Users() {}
+
+    /** Users.Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and returns `created` as false. <p>HTTP only. Requires a server key. */
+    public static Method<CreateUserRequest, CreateUserResponse> create() {
+      return new Method<>("Users.Create", CreateUserRequest.getDefaultInstance(), CreateUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
+    }
+
+    /** Users.List returns a page of the tenant's users, oldest first. It omits bots and the user `admin`. A new item appears a moment after its creation. <p>HTTP only. Requires a server key. */
+    public static Method<ListUsersRequest, ListUsersResponse> list() {
+      return new Method<>("Users.List", ListUsersRequest.getDefaultInstance(), ListUsersResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 0);
+    }
+
+    /** Users.Get returns a user's name, creation time, online status, suspension and metadata. It fails with `user_not_found` if the user does not exist. <p>HTTP only. Requires a server key. */
+    public static Method<GetUserRequest, GetUserResponse> get() {
+      return new Method<>("Users.Get", GetUserRequest.getDefaultInstance(), GetUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 0);
+    }
+
+    /** Users.Suspend disconnects a user and blocks their access until Reinstate is called. A suspended user can still appeal, contact support, export their data and delete their account. <p>HTTP only. Requires a server key. */
+    public static Method<SuspendUserRequest, SuspendUserResponse> suspend() {
+      return new Method<>("Users.Suspend", SuspendUserRequest.getDefaultInstance(), SuspendUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
+    }
+
+    /** Users.Reinstate lifts all of a user's suspensions. It does nothing if the user is not suspended. <p>HTTP only. Requires a server key. */
+    public static Method<ReinstateUserRequest, ReinstateUserResponse> reinstate() {
+      return new Method<>("Users.Reinstate", ReinstateUserRequest.getDefaultInstance(), ReinstateUserResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
+    }
+
+    /** Users.Token issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`. With Kith's accounts, if the user has no credentials, the token's holder can add the first one, so the token can serve as an invitation or restore access. Revoking the server key does not invalidate the token; use Devices.SignOut for that. <p>HTTP only. Requires a server key. */
+    public static Method<UserTokenRequest, UserTokenResponse> token() {
+      return new Method<>("Users.Token", UserTokenRequest.getDefaultInstance(), UserTokenResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
+    }
+
+    /** Users.SetPassword sets the password that a user can exchange for a token in the Easemob REST API. Unlike Credentials.SetPassword, it does not check the password's strength. <p>HTTP only. Requires a server key. */
+    public static Method<SetUserPasswordRequest, SetUserPasswordResponse> setPassword() {
+      return new Method<>("Users.SetPassword", SetUserPasswordRequest.getDefaultInstance(), SetUserPasswordResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 0, 0);
+    }
+
+    /** Users.SetMetadata adds, replaces or deletes app-defined attributes of a user. Their keys and values can total 2 KiB. Other users cannot read them. <p>HTTP only. Requires a server key. */
+    public static Method<SetUserMetadataRequest, SetUserMetadataResponse> setMetadata() {
+      return new Method<>("Users.SetMetadata", SetUserMetadataRequest.getDefaultInstance(), SetUserMetadataResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
+    }
+  }
+
+  /** MemberDirectory lets the users of a tenant with `member_directory` find each other by name. A user opts out with the FIND_BY_NAME privacy rule, which Privacy.Get lists only if the directory is on. */
+  public static final class MemberDirectory {
+    private MemberDirectory() {}
+
+    /** MemberDirectory.Search returns the users whose names match, oldest account first. It omits suspended users, users on either side of a block, and minors whom the caller could not find by username. It fails with `member_directory_disabled` if the directory is off, and with `account_limited` if the caller is limited. */
+    public static Method<SearchMemberDirectoryRequest, SearchMemberDirectoryResponse> search() {
+      return new Method<>("MemberDirectory.Search", SearchMemberDirectoryRequest.getDefaultInstance(), SearchMemberDirectoryResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Contacts manages the caller's private contact list. The names that the caller gives to contacts are visible only to the caller, and users are not notified when they are saved. People.Get returns the contact name along with the user's own profile. */
+  public static final class Contacts {
+    private Contacts() {}
+
+    /** Contacts.Save adds a user to the caller's contacts, or renames an existing contact. It fails with `too_many_contacts` if the caller has reached `max_contacts`. */
+    public static Method<SaveContactRequest, SaveContactResponse> save() {
+      return new Method<>("Contacts.Save", SaveContactRequest.getDefaultInstance(), SaveContactResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Contacts.Remove removes a user from the caller's contacts. It does nothing if the user is not a contact. */
+    public static Method<RemoveContactRequest, RemoveContactResponse> remove() {
+      return new Method<>("Contacts.Remove", RemoveContactRequest.getDefaultInstance(), RemoveContactResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Contacts.List returns a page of the caller's contacts. */
+    public static Method<ListContactsRequest, ListContactsResponse> list() {
+      return new Method<>("Contacts.List", ListContactsRequest.getDefaultInstance(), ListContactsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Contacts.Import uploads entries from a phone's address book, and adds the matching users to the caller's contacts. It fails with `contacts_consent_required` unless the caller has consented to the purpose "contacts" (see Consents.Give). <p>Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second. A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up later appear after several hours, with a notice in Notices.ListPeople. It stores only a keyed hash of each number. <p>Importing a number again updates its name. Send about 200 contacts per request to stay under the 64 KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails with `too_many_contact_lookups`. */
+    public static Method<ImportContactsRequest, ImportContactsResponse> import_() {
+      return new Method<>("Contacts.Import", ImportContactsRequest.getDefaultInstance(), ImportContactsResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Contacts.Forget deletes the caller's imported address book and the contacts that were added from it. Contacts that the caller has since renamed with Save are kept. Withdrawing the "contacts" consent has the same effect. */
+    public static Method<ForgetContactsRequest, ForgetContactsResponse> forget() {
+      return new Method<>("Contacts.Forget", ForgetContactsRequest.getDefaultInstance(), ForgetContactsResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Contacts.ListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite friends" screen. Each has a coarse count of the other users who imported the same number. A user who is hidden from the caller is listed like an unregistered number. */
+    public static Method<ListInvitableRequest, ListInvitableResponse> listInvitable() {
+      return new Method<>("Contacts.ListInvitable", ListInvitableRequest.getDefaultInstance(), ListInvitableResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Friends manages mutual friendships. Each user chooses whether friend requests are accepted automatically, need approval, or require answers to questions. <p>Changes are asynchronous: a response only confirms that the server received the call, and FriendChanged reports the result, usually within milliseconds. An unanswered request expires after `friend_request_ttl` (7 days by default). The sender is never told that they were declined or blocked; the request appears pending until it expires. */
+  public static final class Friends {
+    private Friends() {}
+
+    /** Friends.Rules returns how a user handles friend requests, and any questions that the sender must answer. Any user may call it, typically before SendRequest. */
+    public static Method<FriendRulesRequest, FriendRulesResponse> rules() {
+      return new Method<>("Friends.Rules", FriendRulesRequest.getDefaultInstance(), FriendRulesResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Friends.SetRules sets how the caller handles friend requests. It replaces the previous rule and questions, and deletes the answers in pending requests. For users under 16, AT_ONCE and ANSWER fail with `friend_approval_required`. */
+    public static Method<SetFriendRulesRequest, SetFriendRulesResponse> setRules() {
+      return new Method<>("Friends.SetRules", SetFriendRulesRequest.getDefaultInstance(), SetFriendRulesResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Friends.SendRequest sends a friend request to a user. If that user has already sent one to the caller, it accepts their request instead. It does nothing if the two are friends or the caller's request is still pending. <p>It fails with `friend_requests_disabled` if the user accepts no requests, with `friend_answers_required` if the number of answers is wrong, and with `too_many_friend_requests` after `max_friend_requests` in 24 hours. */
+    public static Method<SendFriendRequest, SendFriendResponse> sendRequest() {
+      return new Method<>("Friends.SendRequest", SendFriendRequest.getDefaultInstance(), SendFriendResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Friends.Accept accepts a friend request sent to the caller. It fails with `request_not_found` if the request was canceled or has expired, and with `too_many_friends` if the caller has reached `max_friends`. */
+    public static Method<AcceptFriendRequest, AcceptFriendResponse> accept() {
+      return new Method<>("Friends.Accept", AcceptFriendRequest.getDefaultInstance(), AcceptFriendResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Friends.Decline declines a friend request without notifying the sender. New requests from the same sender are not delivered until the declined one would have expired. */
+    public static Method<DeclineFriendRequest, DeclineFriendResponse> decline() {
+      return new Method<>("Friends.Decline", DeclineFriendRequest.getDefaultInstance(), DeclineFriendResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Friends.Withdraw cancels a friend request that the caller sent. It does nothing if there is no such request. */
+    public static Method<WithdrawFriendRequest, WithdrawFriendResponse> withdraw() {
+      return new Method<>("Friends.Withdraw", WithdrawFriendRequest.getDefaultInstance(), WithdrawFriendResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Friends.Remove ends a friendship for both users. It does nothing if they are not friends. */
+    public static Method<RemoveFriendRequest, RemoveFriendResponse> remove() {
+      return new Method<>("Friends.Remove", RemoveFriendRequest.getDefaultInstance(), RemoveFriendResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Friends.Tag replaces a friend's star and tags. They are visible only to the caller, and are deleted when the friendship ends. To give a friend a nickname, use Contacts.Save. */
+    public static Method<TagFriendRequest, TagFriendResponse> tag() {
+      return new Method<>("Friends.Tag", TagFriendRequest.getDefaultInstance(), TagFriendResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Friends.List returns a page of the caller's friends. */
+    public static Method<ListFriendsRequest, ListFriendsResponse> list() {
+      return new Method<>("Friends.List", ListFriendsRequest.getDefaultInstance(), ListFriendsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Friends.Requests returns a page of the caller's pending friend requests, both received and sent. */
+    public static Method<ListFriendRequestsRequest, ListFriendRequestsResponse> requests() {
+      return new Method<>("Friends.Requests", ListFriendRequestsRequest.getDefaultInstance(), ListFriendRequestsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Friends.Add makes two users friends without a request. It requires a server key, and ignores the users' friend rules and request limits. It fails with `too_many_friends` if either has reached `max_friends`, and with `friendship_not_allowed` if one has blocked the other, or if only one is a minor. <p>HTTP only. Requires a server key. */
+    public static Method<AddFriendRequest, AddFriendResponse> add() {
+      return new Method<>("Friends.Add", AddFriendRequest.getDefaultInstance(), AddFriendResponse.getDefaultInstance(), Method.HTTPOnly | Method.ServerKey, 1, 0);
+    }
+
+    /** Friends.Check returns one user's side of a friendship, including what would make Add fail. It requires a server key. <p>HTTP only. Requires a server key. */
+    public static Method<CheckFriendRequest, CheckFriendResponse> check() {
+      return new Method<>("Friends.Check", CheckFriendRequest.getDefaultInstance(), CheckFriendResponse.getDefaultInstance(), Method.HTTPOnly | Method.Query | Method.ServerKey, 0, 0);
+    }
+  }
+
+  /** Presence manages users' status text and last-seen time, which People.Get returns. Whether a user is currently online is tracked in memory and never stored. */
+  public static final class Presence {
+    private Presence() {}
+
+    /** Presence.SetStatus sets the status text that is shown with the caller's presence, and sends StatusChanged to the caller's devices. It fails with `status_too_long` beyond `max_status_chars`. */
+    public static Method<SetStatusRequest, SetStatusResponse> setStatus() {
+      return new Method<>("Presence.SetStatus", SetStatusRequest.getDefaultInstance(), SetStatusResponse.getDefaultInstance(), 0, 1, 0);
+    }
+  }
+
+  /** Privacy manages the caller's privacy settings and blocked users. Each action, such as seeing the caller's bio or messaging them, has an audience and optional per-user exceptions. Changes take effect immediately, including for users who are viewing the caller's card. */
+  public static final class Privacy {
+    private Privacy() {}
+
+    /** Privacy.Get returns the caller's privacy setting for every action. */
+    public static Method<GetPrivacyRequest, GetPrivacyResponse> get() {
+      return new Method<>("Privacy.Get", GetPrivacyRequest.getDefaultInstance(), GetPrivacyResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Privacy.Set sets the audience for an action, and keeps its exceptions. For users under 16, an audience wider than CONTACTS fails with `audience_restricted_for_minors`. */
+    public static Method<SetPrivacyRequest, SetPrivacyResponse> set() {
+      return new Method<>("Privacy.Set", SetPrivacyRequest.getDefaultInstance(), SetPrivacyResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Privacy.SetException allows or denies an action for specific users regardless of its audience, or removes such exceptions. One call atomically changes up to `max_privacy_changes` users. It fails with `too_many_privacy_exceptions` if the action would exceed `max_privacy_exceptions`. */
+    public static Method<SetPrivacyExceptionRequest, SetPrivacyExceptionResponse> setException() {
+      return new Method<>("Privacy.SetException", SetPrivacyExceptionRequest.getDefaultInstance(), SetPrivacyExceptionResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Privacy.Exceptions returns a page of the caller's exceptions for an action. */
+    public static Method<PrivacyExceptionsRequest, PrivacyExceptionsResponse> exceptions() {
+      return new Method<>("Privacy.Exceptions", PrivacyExceptionsRequest.getDefaultInstance(), PrivacyExceptionsResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** Privacy.Explain returns which actions the caller's settings allow for a user or audience, and the rule behind each decision. */
+    public static Method<ExplainPrivacyRequest, ExplainPrivacyResponse> explain() {
+      return new Method<>("Privacy.Explain", ExplainPrivacyRequest.getDefaultInstance(), ExplainPrivacyResponse.getDefaultInstance(), Method.Query, 0, 3);
+    }
+
+    /** Privacy.Block blocks a user without notifying them, and ends any friendship with them. Existing messages stay readable for both users, but if the blocked user edits a message, its content is hidden from the caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached `max_blocked`. */
+    public static Method<BlockRequest, BlockResponse> block() {
+      return new Method<>("Privacy.Block", BlockRequest.getDefaultInstance(), BlockResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Privacy.Unblock unblocks a user. It is idempotent, and fails with `too_many_unblocks` after `max_blocked` unblocks in a day. */
+    public static Method<UnblockRequest, UnblockResponse> unblock() {
+      return new Method<>("Privacy.Unblock", UnblockRequest.getDefaultInstance(), UnblockResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Privacy.Blocked returns a page of the users that the caller has blocked. */
+    public static Method<ListBlockedRequest, ListBlockedResponse> blocked() {
+      return new Method<>("Privacy.Blocked", ListBlockedRequest.getDefaultInstance(), ListBlockedResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** Profiles manages the caller's profile and username. Use People.Get to read a profile. */
+  public static final class Profiles {
+    private Profiles() {}
+
+    /** Profiles.Change updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`). */
+    public static Method<ChangeProfileRequest, ChangeProfileResponse> change() {
+      return new Method<>("Profiles.Change", ChangeProfileRequest.getDefaultInstance(), ChangeProfileResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** Profiles.ClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive. Unless `relaxed_usernames` is set, they have 5 to 32 letters, digits and underscores, and start with a letter. It fails with `username_taken` if another user or a public chat has the username. */
+    public static Method<ClaimNameRequest, ClaimNameResponse> claimName() {
+      return new Method<>("Profiles.ClaimName", ClaimNameRequest.getDefaultInstance(), ClaimNameResponse.getDefaultInstance(), 0, 2, 0);
+    }
+
+    /** Profiles.DropName removes the caller's username. The username stays reserved for the caller for 30 minutes, after which anyone can claim it. */
+    public static Method<DropNameRequest, DropNameResponse> dropName() {
+      return new Method<>("Profiles.DropName", DropNameRequest.getDefaultInstance(), DropNameResponse.getDefaultInstance(), 0, 2, 0);
+    }
+
+    /** Profiles.Find returns the ID of the user or public chat with a username. Any user may call it. It fails with `username_not_found` if the username is unused, or if it belongs to a minor and the caller is an adult stranger. */
+    public static Method<FindNameRequest, FindNameResponse> find() {
+      return new Method<>("Profiles.Find", FindNameRequest.getDefaultInstance(), FindNameResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
   }
 }
