@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // batchWriter converts groups of writes to Pebble batches, reusing its buffers.
@@ -21,7 +21,7 @@ type batchWriter struct {
 const markOffset = 14
 
 // fill resets the batch, adds the group's writes, and returns the number of operations added.
-func (w *batchWriter) fill(group []entity.Write, marked bool) (rows int, err error) {
+func (w *batchWriter) fill(group []kv.Write, marked bool) (rows int, err error) {
 	w.batch.Reset()
 	if marked { // Groups after an unsynced group are unmarked, or a torn write would look like corruption.
 		if err := w.batch.LogData(w.mark, nil); err != nil {
@@ -34,11 +34,11 @@ func (w *batchWriter) fill(group []entity.Write, marked bool) (rows int, err err
 	return w.sorted(group)
 }
 
-func isRange(r entity.Write) bool { return r.End != nil }
+func isRange(r kv.Write) bool { return r.End != nil }
 
 // inOrder adds the writes in their original order. Order matters because a range deletion affects only
 // earlier writes.
-func (w *batchWriter) inOrder(group []entity.Write) (rows int, err error) {
+func (w *batchWriter) inOrder(group []kv.Write) (rows int, err error) {
 	for i := range group {
 		if r := &group[i]; r.End != nil && bytes.Compare(r.Key, r.End) >= 0 {
 			continue // Pebble rejects empty ranges.
@@ -59,7 +59,7 @@ func (w *batchWriter) inOrder(group []entity.Write) (rows int, err error) {
 //	                     50 writes    200 writes
 //	distinct keys        4.5 vs. 4.4  2.8 vs. 2.7
 //	3 writes to each key 2.4 vs. 3.0  1.5 vs. 1.7
-func (w *batchWriter) sorted(group []entity.Write) (rows int, err error) {
+func (w *batchWriter) sorted(group []kv.Write) (rows int, err error) {
 	w.order = w.order[:0]
 	for i := range group {
 		w.order = append(w.order, int32(i))
@@ -82,7 +82,7 @@ func (w *batchWriter) sorted(group []entity.Write) (rows int, err error) {
 	return rows, nil
 }
 
-func (w *batchWriter) add(r *entity.Write) error {
+func (w *batchWriter) add(r *kv.Write) error {
 	switch {
 	case r.End != nil:
 		return w.batch.DeleteRange(r.Key, r.End, nil)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // Range tombstones are cheap to write but slow down reads. After each new one, the next reader must sort
@@ -18,7 +18,7 @@ import (
 const maxPointDeletes = 4096
 
 // expandRanges returns the group with small range deletions replaced by point deletions.
-func (d *DB) expandRanges(group []entity.Write, limit int) (all []entity.Write, err error) {
+func (d *DB) expandRanges(group []kv.Write, limit int) (all []kv.Write, err error) {
 	var order []int32 // indices of the rows that the group writes, sorted by key
 	for i := range group {
 		r := &group[i]
@@ -45,7 +45,7 @@ func (d *DB) expandRanges(group []entity.Write, limit int) (all []entity.Write, 
 				break
 			}
 			if int(at) < i {
-				all = append(all, entity.Write{Key: group[at].Key})
+				all = append(all, kv.Write{Key: group[at].Key})
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func (d *DB) expandRanges(group []entity.Write, limit int) (all []entity.Write, 
 }
 
 // putsOf returns the indices of the rows that a group writes, sorted by key.
-func putsOf(group []entity.Write) []int32 {
+func putsOf(group []kv.Write) []int32 {
 	order := []int32{}
 	for i := range group {
 		if group[i].End == nil && group[i].Val != nil {
@@ -65,9 +65,9 @@ func putsOf(group []entity.Write) []int32 {
 }
 
 // rowsIn returns a point deletion for each stored row in the range. It stops after limit+1 rows.
-func (d *DB) rowsIn(r *entity.Write, limit int) (gone []entity.Write, err error) {
+func (d *DB) rowsIn(r *kv.Write, limit int) (gone []kv.Write, err error) {
 	err = d.Scan(r.Key, r.End, false, func(key, _ []byte) bool {
-		gone = append(gone, entity.Write{Key: bytes.Clone(key)})
+		gone = append(gone, kv.Write{Key: bytes.Clone(key)})
 		return len(gone) <= limit
 	})
 	return gone, err

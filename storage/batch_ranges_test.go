@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // It commits random groups as they are, and with as many ranges as possible deleted row by
@@ -51,7 +51,7 @@ func TestRangeDelete_LargeRangeStaysOneWrite(t *testing.T) {
 		want     int
 		asOne    bool
 	}{{"k0", "k9", 9, false}, {"k0", "kz", 1, true}, {"l", "m", 0, false}} {
-		got, err := d.expandRanges([]entity.Write{goneRange(c.from, c.to)}, limit)
+		got, err := d.expandRanges([]kv.Write{goneRange(c.from, c.to)}, limit)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // The benchmarks write rows like those of messages: 150 bytes, with keys of 24 bytes
@@ -38,22 +38,23 @@ func newMessages() *messageGenerator {
 
 func messageKey(conversation, seq uint64) []byte {
 	k := make([]byte, 24)
-	binary.BigEndian.PutUint16(k, uint16(conversation%entity.Shards))
+	const shards = 64
+	binary.BigEndian.PutUint16(k, uint16(conversation%shards))
 	binary.BigEndian.PutUint64(k[7:], conversation)
 	k[15] = 1
 	binary.BigEndian.PutUint64(k[16:], seq)
 	return k
 }
 
-func (m *messageGenerator) write() entity.Write {
+func (m *messageGenerator) write() kv.Write {
 	c := m.rng.Uint64N(benchConversations)
 	m.next[c]++
 	at := m.rng.IntN(len(m.text) - benchValueBytes)
-	return entity.Write{Key: messageKey(c, m.next[c]), Val: m.text[at : at+benchValueBytes]}
+	return kv.Write{Key: messageKey(c, m.next[c]), Val: m.text[at : at+benchValueBytes]}
 }
 
-func (m *messageGenerator) group(n int) []entity.Write {
-	group := make([]entity.Write, n)
+func (m *messageGenerator) group(n int) []kv.Write {
+	group := make([]kv.Write, n)
 	for i := range group {
 		group[i] = m.write()
 	}
@@ -91,7 +92,7 @@ func BenchmarkCommit(b *testing.B) {
 	for _, size := range []int{1, 10, 50, 200} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
 			d, m := openBench(b), newMessages()
-			group := make([]entity.Write, size)
+			group := make([]kv.Write, size)
 			b.ReportAllocs()
 			began := cpu(b)
 			b.ResetTimer()

@@ -6,7 +6,7 @@ import (
 	"context"
 	"errors"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // These limits are low, because a checkpoint is built next to a running store.
@@ -18,7 +18,7 @@ const buildMemTableBytes, buildOpenFiles = 4 * groupBytes, 100
 //
 // As in any store, a failed write is a fault. To keep the disk from filling up, requireSpace is called before
 // each write, and must return an error unless that many bytes are free.
-func (d *DB) BuildCheckpoint(ctx context.Context, dir, scratch string, requireSpace func(bytes int64) error, fill func(put func(entity.Write) error) error) (err error) {
+func (d *DB) BuildCheckpoint(ctx context.Context, dir, scratch string, requireSpace func(bytes int64) error, fill func(put func(kv.Write) error) error) (err error) {
 	defer func() { err = errors.Join(err, d.cfg.disk().RemoveAll(scratch)) }()
 	built, err := Open(Config{
 		FS: d.cfg.FS, Dir: scratch, Keys: d.cfg.Keys, CacheBytes: groupBytes, MemTableBytes: buildMemTableBytes, MaxOpenFiles: buildOpenFiles,
@@ -28,7 +28,7 @@ func (d *DB) BuildCheckpoint(ctx context.Context, dir, scratch string, requireSp
 		return err
 	}
 	defer func() { err = errors.Join(err, built.Close()) }()
-	var group []entity.Write
+	var group []kv.Write
 	size := 0
 	commit := func() error {
 		defer func() { group, size = group[:0], 0 }()
@@ -37,8 +37,8 @@ func (d *DB) BuildCheckpoint(ctx context.Context, dir, scratch string, requireSp
 		}
 		return built.Commit(group)
 	}
-	err = fill(func(w entity.Write) error {
-		group = append(group, entity.Write{Key: bytes.Clone(w.Key), Val: append([]byte{}, w.Val...)})
+	err = fill(func(w kv.Write) error {
+		group = append(group, kv.Write{Key: bytes.Clone(w.Key), Val: append([]byte{}, w.Val...)})
 		if size += len(w.Key) + len(w.Val); size < groupBytes {
 			return nil
 		}

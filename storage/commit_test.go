@@ -10,24 +10,24 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 func TestCommit_AppliesWritesInOrder(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		group []entity.Write
+		group []kv.Write
 		want  string
 	}{
-		{"the last write of a key wins", []entity.Write{row("k", "1"), row("a", "0"), row("k", "2")}, "a=0 k=2 old=0 "},
-		{"a delete after a write", []entity.Write{row("k", "1"), gone("k")}, "old=0 "},
-		{"a write after a delete", []entity.Write{gone("old"), row("old", "1")}, "old=1 "},
-		{"an empty value is a row", []entity.Write{row("k", "")}, "k= old=0 "},
-		{"a range covers what came before it", []entity.Write{row("m", "1"), goneRange("a", "z")}, ""},
-		{"a range spares what comes after it", []entity.Write{goneRange("a", "z"), row("m", "1")}, "m=1 "},
-		{"a range spares its end", []entity.Write{row("p", "1"), goneRange("a", "p")}, "p=1 "},
-		{"between two ranges", []entity.Write{goneRange("a", "z"), row("m", "1"), goneRange("n", "z"), row("y", "2")}, "m=1 y=2 "},
-		{"an empty range deletes nothing", []entity.Write{goneRange("z", "a"), goneRange("old", "old")}, "old=0 "},
+		{"the last write of a key wins", []kv.Write{row("k", "1"), row("a", "0"), row("k", "2")}, "a=0 k=2 old=0 "},
+		{"a delete after a write", []kv.Write{row("k", "1"), gone("k")}, "old=0 "},
+		{"a write after a delete", []kv.Write{gone("old"), row("old", "1")}, "old=1 "},
+		{"an empty value is a row", []kv.Write{row("k", "")}, "k= old=0 "},
+		{"a range covers what came before it", []kv.Write{row("m", "1"), goneRange("a", "z")}, ""},
+		{"a range spares what comes after it", []kv.Write{goneRange("a", "z"), row("m", "1")}, "m=1 "},
+		{"a range spares its end", []kv.Write{row("p", "1"), goneRange("a", "p")}, "p=1 "},
+		{"between two ranges", []kv.Write{goneRange("a", "z"), row("m", "1"), goneRange("n", "z"), row("y", "2")}, "m=1 y=2 "},
+		{"an empty range deletes nothing", []kv.Write{goneRange("z", "a"), goneRange("old", "old")}, "old=0 "},
 		{"an empty group", nil, "old=0 "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -45,7 +45,7 @@ func TestCommit_AppliesWritesInOrder(t *testing.T) {
 // model is what a store should contain.
 type model map[string]string
 
-func (m model) apply(group []entity.Write) {
+func (m model) apply(group []kv.Write) {
 	for _, w := range group {
 		switch {
 		case w.End != nil:
@@ -73,9 +73,9 @@ func (m model) scan(lower, upper string, reverse bool) []string {
 }
 
 // randomGroup uses few keys, so that they repeat within a group and between groups.
-func randomGroup(rng *rand.Rand, n int) []entity.Write {
+func randomGroup(rng *rand.Rand, n int) []kv.Write {
 	key := func() string { return fmt.Sprintf("k%02d", rng.IntN(60)) }
-	group := make([]entity.Write, rng.IntN(n))
+	group := make([]kv.Write, rng.IntN(n))
 	for i := range group {
 		switch rng.IntN(12) {
 		case 0:
@@ -89,7 +89,7 @@ func randomGroup(rng *rand.Rand, n int) []entity.Write {
 	return group
 }
 
-func check(t *testing.T, r entity.Reader, want model, rng *rand.Rand) {
+func check(t *testing.T, r kv.Reader, want model, rng *rand.Rand) {
 	t.Helper()
 	bounds := []string{"", "k10", "k25", "k25x", "k99"}
 	for range 4 {
@@ -219,7 +219,7 @@ func TestCommit_EmptyGroupWritesNothing(t *testing.T) {
 func TestCommit_StoresGroupLargerThanMemtable(t *testing.T) {
 	fs := vfs.NewMem()
 	d := mustOpen(t, small(fs))
-	var group []entity.Write
+	var group []kv.Write
 	want := model{}
 	for i := range 3000 {
 		group = append(group, row(fmt.Sprintf("k%05d", i), strings.Repeat("v", 300)))
@@ -227,7 +227,7 @@ func TestCommit_StoresGroupLargerThanMemtable(t *testing.T) {
 	mustCommit(t, d, group...)
 	mustCommit(t, d, row("k00007", "later"))
 	want.apply(group)
-	want.apply([]entity.Write{row("k00007", "later")})
+	want.apply([]kv.Write{row("k00007", "later")})
 	if got, want := dump(t, d), strings.Join(append(want.scan("", "", false), ""), " "); got != want {
 		t.Error("a large group was not read back as it was written")
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"kith/storage/kv"
 )
 
 // An unreadable or corrupted SSTable block is not fatal. Reads of that block return an error, and the rest
@@ -42,10 +44,10 @@ func damagedFile(err error) string {
 	return "a table"
 }
 
-// wrapReadError adds context to a read error, and marks corruption with ErrDamaged and errDataCorrupted.
+// wrapReadError adds context to a read error, and marks corruption with ErrDamaged and kv.ErrCorrupted.
 func wrapReadError(doing string, err error) error {
 	if isDamage(err) {
-		return fmt.Errorf("storage: %s: %w: %w: %w", doing, ErrDamaged, errDataCorrupted, err)
+		return fmt.Errorf("storage: %s: %w: %w: %w", doing, ErrDamaged, kv.ErrCorrupted, err)
 	}
 	return fmt.Errorf("storage: %s: %w", doing, err)
 }

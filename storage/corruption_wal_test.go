@@ -19,8 +19,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/actors/entity"
 	"kith/storage/cryptfs"
+	"kith/storage/kv"
 )
 
 // sector is the size that every disk writes completely or not at all. Many disks write
@@ -78,7 +78,7 @@ func tornLog(t *testing.T, first, message int) (fs *vfs.MemFS, path string, befo
 	mustCommit(t, d, row("a", strings.Repeat("v", first)))
 	before = read(t, mem, path)
 	id := read(t, mem, "db/"+identityFile)
-	mustCommit(t, d, entity.Write{Key: []byte("b"), Val: bytes.Repeat(forgedChunk(log), message/20)})
+	mustCommit(t, d, kv.Write{Key: []byte("b"), Val: bytes.Repeat(forgedChunk(log), message/20)})
 	fs = mem.CrashClone(vfs.CrashCloneCfg{})
 	mustClose(t, d)
 	write(t, fs, "db/"+identityFile, id) // The last group must not be recorded as durable.

@@ -17,7 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // failing makes the nth matching operation fail, counted from 1, and all later ones: a
@@ -43,18 +43,18 @@ func changes(op errorfs.Op) bool {
 }
 
 // numbered returns a group of three rows that contain its number.
-func numbered(n int) []entity.Write {
+func numbered(n int) []kv.Write {
 	val := []byte(fmt.Sprintf("%d %s", n, strings.Repeat("v", 700)))
-	group := make([]entity.Write, 3)
+	group := make([]kv.Write, 3)
 	for i := range group {
-		group[i] = entity.Write{Key: fmt.Appendf(nil, "%05d/%d", n, i), Val: val}
+		group[i] = kv.Write{Key: fmt.Appendf(nil, "%05d/%d", n, i), Val: val}
 	}
 	return group
 }
 
 // survivors counts the groups in a store. It fails the test if a group is incomplete,
 // or if one is missing before another.
-func survivors(t *testing.T, r entity.Reader) int {
+func survivors(t *testing.T, r kv.Reader) int {
 	t.Helper()
 	rows := 0
 	err := r.Scan(nil, nil, false, func(key, val []byte) bool {
@@ -213,7 +213,7 @@ func TestFault_OnStuckCommit(t *testing.T) {
 	d.checkCommit(1 << 62)
 	h.arm = true
 	committed := make(chan error)
-	go func() { committed <- d.Commit([]entity.Write{row("a", "2")}) }()
+	go func() { committed <- d.Commit([]kv.Write{row("a", "2")}) }()
 	<-h.syncing
 	late := time.Duration(d.commitBegan.Load()) + defaultCommitTimeout
 	d.checkCommit(late)
@@ -227,7 +227,7 @@ func TestFault_OnStuckCommit(t *testing.T) {
 	h.arm = false
 	h.release <- struct{}{}
 	<-committed // it may or may not have been stored
-	if err := d.Commit([]entity.Write{row("a", "3")}); !errors.Is(err, ErrStuck) {
+	if err := d.Commit([]kv.Write{row("a", "3")}); !errors.Is(err, ErrStuck) {
 		t.Errorf("the next commit = %v, want ErrStuck", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 func TestBufferedTable_BatchesWrites(t *testing.T) {
@@ -28,7 +28,7 @@ func TestBufferedTable_BatchesWrites(t *testing.T) {
 	for n := range 20 { // 2 MB in all
 		val := make([]byte, 100<<10)
 		_, _ = random.Read(val) // It never fails.
-		mustCommit(t, d, entity.Write{Key: []byte{byte(n)}, Val: val})
+		mustCommit(t, d, kv.Write{Key: []byte{byte(n)}, Val: val})
 	}
 	if err := d.db.Flush(); err != nil {
 		t.Fatal(err)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
 	"kith/storage/cryptfs"
 	"kith/storage/keyring"
+	"kith/storage/kv"
 )
 
 // rounds returns few, or many if the tests may take long.
@@ -60,23 +60,23 @@ func mustClose(t testing.TB, d *DB) {
 	}
 }
 
-func mustCommit(t testing.TB, d *DB, group ...entity.Write) {
+func mustCommit(t testing.TB, d *DB, group ...kv.Write) {
 	t.Helper()
 	if err := d.Commit(group); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func row(key, val string) entity.Write { return entity.Write{Key: []byte(key), Val: []byte(val)} }
+func row(key, val string) kv.Write { return kv.Write{Key: []byte(key), Val: []byte(val)} }
 
-func gone(key string) entity.Write { return entity.Write{Key: []byte(key)} }
+func gone(key string) kv.Write { return kv.Write{Key: []byte(key)} }
 
-func goneRange(key, end string) entity.Write {
-	return entity.Write{Key: []byte(key), End: []byte(end)}
+func goneRange(key, end string) kv.Write {
+	return kv.Write{Key: []byte(key), End: []byte(end)}
 }
 
 // dump returns all rows of r as "key=val ", in order.
-func dump(t testing.TB, r entity.Reader) string {
+func dump(t testing.TB, r kv.Reader) string {
 	t.Helper()
 	var b strings.Builder
 	err := r.Scan(nil, nil, false, func(key, val []byte) bool {

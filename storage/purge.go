@@ -12,7 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // Pebble deletes a row by writing a tombstone, and drops the old value only when a compaction merges the
@@ -166,7 +166,7 @@ func (d *DB) touch(key []byte) error {
 	if err != nil {
 		return err
 	}
-	return d.commit([]entity.Write{{Key: key, Val: val}})
+	return d.commit([]kv.Write{{Key: key, Val: val}})
 }
 
 // compactAll compacts all rows into the bottom level, one chunk at a time.

@@ -19,7 +19,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 const canary = "canary"
@@ -255,9 +255,9 @@ func TestPurge_NearlyFullDisk(t *testing.T) {
 				}
 			}
 			d, random := mustOpen(t, cfg), rand.NewChaCha8([32]byte{})
-			var writes, deletions []entity.Write
+			var writes, deletions []kv.Write
 			for i := range rows {
-				w := entity.Write{Key: fmt.Appendf(nil, "%04d", i), Val: make([]byte, rowBytes)}
+				w := kv.Write{Key: fmt.Appendf(nil, "%04d", i), Val: make([]byte, rowBytes)}
 				_, _ = random.Read(w.Val) // It never fails.
 				if writes = append(writes, w); i%3 == 0 {
 					deletions = append(deletions, row(string(w.Key), "revoked"))

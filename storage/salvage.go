@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // SalvageProgress counts the rows and bytes that Salvage has saved.
@@ -84,8 +84,8 @@ func emptyTable() (vfs.File, error) {
 }
 
 // copyRows copies the rows in [between.After, between.Before) to d and adds them to done.
-func (d *DB) copyRows(rows entity.Reader, between Gap, done *SalvageProgress, progress func(SalvageProgress)) (err error) {
-	var group []entity.Write
+func (d *DB) copyRows(rows kv.Reader, between Gap, done *SalvageProgress, progress func(SalvageProgress)) (err error) {
+	var group []kv.Write
 	size := 0
 	commit := func() {
 		err = d.Commit(group)
@@ -97,7 +97,7 @@ func (d *DB) copyRows(rows entity.Reader, between Gap, done *SalvageProgress, pr
 		}
 	}
 	scanErr := rows.Scan(between.After, between.Before, false, func(key, val []byte) bool {
-		group = append(group, entity.Write{Key: bytes.Clone(key), Val: append([]byte{}, val...)})
+		group = append(group, kv.Write{Key: bytes.Clone(key), Val: append([]byte{}, val...)})
 		if size += len(key) + len(val); size >= groupBytes {
 			commit()
 		}

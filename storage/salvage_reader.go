@@ -6,7 +6,7 @@ import (
 	"math/big"
 	"slices"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // Gap is a range of unreadable rows between two readable ones. A nil key means the start or the end
@@ -18,7 +18,7 @@ type Gap struct {
 
 // SkipDamaged returns a reader that treats corrupted rows as missing. A full scan of the store calls lost
 // once for each gap. The reader is not safe for concurrent use.
-func SkipDamaged(v *View, lost func(Gap)) entity.Reader {
+func SkipDamaged(v *View, lost func(Gap)) kv.Reader {
 	return &skipReader{view: v, lost: lost}
 }
 
@@ -45,16 +45,16 @@ func (g measuredGap) has(key []byte, reverse bool) bool {
 	return bytes.Compare(key, g.from) >= 0 && (g.next == nil || bytes.Compare(key, g.next) < 0)
 }
 
-// Get implements entity.Reader.
+// Get implements kv.Reader.
 func (a *skipReader) Get(key []byte) ([]byte, bool, error) {
 	val, ok, err := a.view.Get(key)
-	if errors.Is(err, errDataCorrupted) {
+	if errors.Is(err, kv.ErrCorrupted) {
 		return nil, false, nil // A full scan reports the gap.
 	}
 	return val, ok, err
 }
 
-// Scan implements entity.Reader.
+// Scan implements kv.Reader.
 func (a *skipReader) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	everything := lower == nil && upper == nil
 	for {
@@ -66,7 +66,7 @@ func (a *skipReader) Scan(lower, upper []byte, reverse bool, yield func(key, val
 			last = append([]byte(nil), key...)
 			return yield(key, val)
 		})
-		if !errors.Is(err, errDataCorrupted) {
+		if !errors.Is(err, kv.ErrCorrupted) {
 			return err
 		}
 		next, skipErr := a.nextReadable(last, reverse)

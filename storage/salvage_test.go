@@ -20,7 +20,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // tables returns the tables of a store on the machine's disk, largest first.
@@ -120,9 +120,8 @@ func TestCorruption_UnreadableBlockFailsOnlyItsReaders(t *testing.T) {
 	d = mustOpen(t, cfg)
 	toggle.On()
 	_, _, err := d.Get([]byte("a"))
-	var refusal *entity.Error
-	if !errors.Is(err, ErrDamaged) || !errors.As(err, &refusal) || refusal.Code != entity.Damaged {
-		t.Errorf("the reader got %v, want ErrDamaged with a code", err)
+	if !errors.Is(err, ErrDamaged) || !errors.Is(err, kv.ErrCorrupted) {
+		t.Errorf("the reader got %v, want ErrDamaged and kv.ErrCorrupted", err)
 	}
 	if got := d.Damaged(); len(got) != 1 {
 		t.Errorf("the damaged files are %v, want one", got)

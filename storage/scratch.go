@@ -11,8 +11,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
 	"kith/storage/keyring"
+	"kith/storage/kv"
 )
 
 // Scratch is a store for derived data that can be rebuilt. If it cannot be opened, it is discarded instead
@@ -89,7 +89,7 @@ func (s *Scratch) create() error {
 
 // Commit is like DB.Commit, but syncs the source store first. Otherwise a crash could leave the Scratch
 // ahead of its source and force a rebuild.
-func (s *Scratch) Commit(group []entity.Write) error {
+func (s *Scratch) Commit(group []kv.Write) error {
 	if len(group) > 0 {
 		if err := s.from.Sync(); err != nil {
 			return err
@@ -102,13 +102,13 @@ func (s *Scratch) Commit(group []entity.Write) error {
 
 // Snapshot is like DB.Snapshot. The calling goroutine must close the snapshot before it calls any other
 // method of s.
-func (s *Scratch) Snapshot() entity.Snapshot {
+func (s *Scratch) Snapshot() kv.Snapshot {
 	s.mu.RLock()
 	return scratchView{s.db.Snapshot(), s}
 }
 
 type scratchView struct {
-	entity.Snapshot
+	kv.Snapshot
 	of *Scratch
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 func TestScratch_NeverAheadOfStoreAfterPowerCut(t *testing.T) {
@@ -17,10 +17,10 @@ func TestScratch_NeverAheadOfStoreAfterPowerCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if err := d.Apply([]entity.Write{row("message", "hello")}); err != nil {
+	if err := d.Apply([]kv.Write{row("message", "hello")}); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Commit([]entity.Write{row("hello", "message")}); err != nil {
+	if err := s.Commit([]kv.Write{row("hello", "message")}); err != nil {
 		t.Fatal(err)
 	}
 	after := mustOpen(t, Config{FS: disk.CrashClone(vfs.CrashCloneCfg{}), Dir: "store", Keys: testKeys})

@@ -14,11 +14,11 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
 	"kith/storage/keyring"
+	"kith/storage/kv"
 )
 
-func mustApply(t *testing.T, d *DB, group ...entity.Write) {
+func mustApply(t *testing.T, d *DB, group ...kv.Write) {
 	t.Helper()
 	if err := d.Apply(group); err != nil {
 		t.Fatal(err)

@@ -23,8 +23,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
 	"kith/storage/cryptfs"
+	"kith/storage/kv"
 )
 
 // DB is an ordered key-value store that one process at a time can open. It is safe for concurrent use;
@@ -68,7 +68,7 @@ type DB struct {
 	workers sync.WaitGroup        // monitor, maintain and recordLogLength
 }
 
-var _ entity.Reader = (*DB)(nil)
+var _ kv.Reader = (*DB)(nil)
 
 var (
 	// ErrClosed is returned by Close if the store is already closed.
@@ -220,7 +220,7 @@ func (d *DB) Secret() [secretBytes]byte { return d.files.id.secret }
 //
 // An error is fatal. Whether the group was stored is unknown until the store is reopened, so the process
 // must exit without replying to clients.
-func (d *DB) Commit(group []entity.Write) error {
+func (d *DB) Commit(group []kv.Write) error {
 	d.committing.Lock()
 	defer d.committing.Unlock()
 	return d.commit(group)
@@ -228,7 +228,7 @@ func (d *DB) Commit(group []entity.Write) error {
 
 // Apply is like Commit but skips the fsync, for groups that are already durable in the Raft log. A power
 // failure preserves a prefix of the applied groups, including all groups before the last Sync or Commit.
-func (d *DB) Apply(group []entity.Write) error {
+func (d *DB) Apply(group []kv.Write) error {
 	d.committing.Lock()
 	defer d.committing.Unlock()
 	return d.write(group, pebble.NoSync)
@@ -241,13 +241,13 @@ func (d *DB) Sync() error {
 	}
 	d.committing.Lock()
 	defer d.committing.Unlock()
-	return d.commit([]entity.Write{{Key: lastKey}})
+	return d.commit([]kv.Write{{Key: lastKey}})
 }
 
 // commit implements Commit. The caller must hold d.committing.
-func (d *DB) commit(group []entity.Write) error { return d.write(group, pebble.Sync) }
+func (d *DB) commit(group []kv.Write) error { return d.write(group, pebble.Sync) }
 
-func (d *DB) write(group []entity.Write, how *pebble.WriteOptions) error {
+func (d *DB) write(group []kv.Write, how *pebble.WriteOptions) error {
 	if fault := d.fault.Load(); fault != nil {
 		return *fault
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // View is a snapshot of the store between two commits. It is safe for concurrent use. Call Close once for
@@ -26,7 +26,7 @@ type View struct {
 	idle []*pebble.Iterator // open iterators that are not in use, at most maxIdle
 }
 
-var _ entity.Reader = (*View)(nil)
+var _ kv.Reader = (*View)(nil)
 
 // maxIdle is the number of iterators that a view caches for reuse, sized for two per core on two cores.
 // Opening an iterator accounts for 3 of the 5 µs that a scan of one cached row takes (BenchmarkScan).
@@ -53,8 +53,8 @@ func (d *DB) View() *View {
 	return d.view
 }
 
-// Snapshot returns the durable view as an entity.Snapshot.
-func (d *DB) Snapshot() entity.Snapshot { return d.View() }
+// Snapshot returns the durable view as an kv.Snapshot.
+func (d *DB) Snapshot() kv.Snapshot { return d.View() }
 
 // advance replaces the durable view with a snapshot of Pebble's current state.
 func (d *DB) advance() error {
@@ -95,7 +95,7 @@ func (v *View) drop() error {
 	return errors.Join(err, v.snap.Close())
 }
 
-// Get implements entity.Reader.
+// Get implements kv.Reader.
 func (v *View) Get(key []byte) (val []byte, ok bool, err error) {
 	b, closer, err := v.snap.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
@@ -111,7 +111,7 @@ func (v *View) Get(key []byte) (val []byte, ok bool, err error) {
 	return val, true, nil
 }
 
-// Scan implements entity.Reader. A nil bound means no bound.
+// Scan implements kv.Reader. A nil bound means no bound.
 func (v *View) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) (err error) {
 	if upper != nil && bytes.Compare(lower, upper) >= 0 {
 		return nil // The range is empty, and inverted bounds would break later scans that reuse the iterator.

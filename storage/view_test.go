@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/actors/entity"
+	"kith/storage/kv"
 )
 
 // blockedStore is a store whose log syncs block once arm is set.
@@ -36,7 +36,7 @@ func TestView_HidesUnfinishedCommit(t *testing.T) {
 	mustCommit(t, d, row("a", "1"), row("b", "1"))
 	h.arm = true
 	committed := make(chan error)
-	go func() { committed <- d.Commit([]entity.Write{row("a", "2"), gone("b"), row("c", "2")}) }()
+	go func() { committed <- d.Commit([]kv.Write{row("a", "2"), gone("b"), row("c", "2")}) }()
 
 	<-h.syncing
 	// Pebble itself already shows the group, or will before the sync ends. Readers of
@@ -86,10 +86,10 @@ func TestView_HidesUnfinishedCommit(t *testing.T) {
 func TestView_ShowsWholeGroupsInOrder(t *testing.T) {
 	const rows, groups, readers = 50, 100, 3
 	d := mustOpen(t, small(vfs.NewMem()))
-	group := func(n uint64) []entity.Write {
-		g := make([]entity.Write, rows)
+	group := func(n uint64) []kv.Write {
+		g := make([]kv.Write, rows)
 		for i := range g {
-			g[i] = entity.Write{Key: []byte{byte(i)}, Val: binary.BigEndian.AppendUint64(make([]byte, 500), n)}
+			g[i] = kv.Write{Key: []byte{byte(i)}, Val: binary.BigEndian.AppendUint64(make([]byte, 500), n)}
 		}
 		return g
 	}

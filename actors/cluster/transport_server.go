@@ -115,7 +115,7 @@ func toStatus(err error) error {
 	if err == nil {
 		return nil
 	}
-	cause, ok := errors.AsType[*entity.Error](err)
+	cause, ok := entity.AsError(err)
 	if !ok {
 		cause = errPeerFailed.With(err) // Only operators see this detail.
 	}

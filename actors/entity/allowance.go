@@ -39,7 +39,7 @@ func (m *Method) IsEssential() bool {
 
 // ChargeUpload counts bytes that will be stored outside the rows against the account's daily upload
 // budget. It returns a TooLarge error if they do not fit that budget or the tenant's.
-// Nothing is charged if the Step fails.
+// A negative size refunds an earlier charge. Nothing is charged if the Step fails.
 func (tx *Tx) ChargeUpload(bytes int64) error {
 	if a := tx.allowance; a.UploadErr != nil && tx.uploadBytes+bytes > a.UploadBytes {
 		return a.UploadErr

@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/storage/kv"
 )
 
 func TestAsk_DamagedEntityReturnsError(t *testing.T) {
@@ -42,14 +43,14 @@ type unreadableEntity struct {
 
 func (u unreadableEntity) Get(key []byte) ([]byte, bool, error) {
 	if entity.RefOfKey(key) == u.ref {
-		return nil, false, fmt.Errorf("a block: %w", &entity.Error{Code: entity.Damaged, Msg: "it is damaged"})
+		return nil, false, fmt.Errorf("a block: %w", kv.ErrCorrupted)
 	}
 	return u.Reader.Get(key)
 }
 
 func (u unreadableEntity) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	if entity.RefOfKey(lower) == u.ref {
-		return fmt.Errorf("a block: %w", &entity.Error{Code: entity.Damaged, Msg: "it is damaged"})
+		return fmt.Errorf("a block: %w", kv.ErrCorrupted)
 	}
 	return u.Reader.Scan(lower, upper, reverse, yield)
 }

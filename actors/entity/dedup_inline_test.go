@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/storage/kv"
 )
 
 // A message costs one row, however many there are, and a 64th of another one.
@@ -179,7 +180,7 @@ func TestInlineReply_VisibleOnlyToAuthor(t *testing.T) {
 		h, body, _ := entity.ParseEvent(1, row)
 		h.By = 2
 		row = entity.AppendEvent(1, h, body)
-		entity.PutRevision(row, 1)
+		kv.PutRevision(row, 1)
 		return row
 	})
 	wantNew(t, "what bob has signed", w.request(ann, "r", Say("x")))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"kith/actors/pb"
+	"kith/storage/kv"
 )
 
 // An Error is an error that clients receive. Declare one with DefineError. Errors are immutable.
@@ -141,13 +142,20 @@ func ErrorFromProto(info *pb.ErrorInfo) *Error {
 	return e
 }
 
-// Public returns the *Error in err's chain. It returns ErrInternal for any other error, whose text
-// clients must not see, and nil for nil.
+// AsError returns the *Error in err's chain, or a Damaged error for kv.ErrCorrupted. It reports whether there is one.
+func AsError(err error) (*Error, bool) {
+	if errors.Is(err, kv.ErrCorrupted) {
+		return errDataCorrupted, true
+	}
+	return errors.AsType[*Error](err)
+}
+
+// Public is like AsError. It returns ErrInternal for any other error, whose text clients must not see, and nil for nil.
 func Public(err error) *Error {
 	if err == nil {
 		return nil
 	}
-	if e, ok := errors.AsType[*Error](err); ok {
+	if e, ok := AsError(err); ok {
 		return e
 	}
 	return ErrInternal

@@ -7,6 +7,8 @@ var (
 	ErrServerOverloaded = errServerOverloaded.With(1)
 	errServerOverloaded = DefineError(Overloaded, "server_overloaded",
 		"the server is overloaded; try again in {retry_after} s")
+	errDataCorrupted = DefineError(Damaged, "data_corrupted",
+		"this data is corrupted on the server's disk; contact the operator")
 	ErrServerStopping = DefineError(Overloaded, "server_stopping",
 		"the server is shutting down; try again in a moment")
 	ErrRateLimited = DefineError(Exhausted, "rate_limited",

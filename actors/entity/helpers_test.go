@@ -15,6 +15,7 @@ import (
 	. "kith/actors/entity/entitytest"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/storage/kv"
 )
 
 // The tables of the kernel, by the numbers in kernel.proto.
@@ -237,7 +238,7 @@ func spell(out entity.Outcome) string {
 	for _, row := range out.Writes {
 		if row.HasRevision { // What the committer fills in is not the Step's.
 			row.Val = bytes.Clone(row.Val)
-			entity.PutRevision(row.Val, 0)
+			kv.PutRevision(row.Val, 0)
 		}
 		fmt.Fprintf(&b, "write %x %x %x %v\n", row.Key, row.Val, row.End, row.HasRevision)
 	}

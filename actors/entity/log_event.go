@@ -247,16 +247,6 @@ type inlineReply struct {
 	reply       []byte
 }
 
-// revisionOffset is the offset of the revision in a row's value.
-const revisionOffset = 1
-
-// PutRevision fills in the revision of a write with HasRevision.
-func PutRevision(val []byte, revision uint64) {
-	binary.LittleEndian.PutUint64(val[revisionOffset:], revision)
-}
-
-func getRevision(val []byte) uint64 { return binary.LittleEndian.Uint64(val[revisionOffset:]) }
-
 // maxHeaderBytes is the largest size of an event row without its body: format, revision, class and six
 // varints. The unused capacity leaves room for an inline reply.
 const maxHeaderBytes = 9 + 1 + 6*binary.MaxVarintLen64

@@ -11,6 +11,7 @@ import (
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
 	"kith/actors/pb"
+	"kith/storage/kv"
 )
 
 // The format of an event row is for ever: this is what old stores hold.
@@ -31,7 +32,7 @@ func TestEventRow_FormatIsGolden(t *testing.T) {
 	}
 	body := encode(&Said{Text: "hello"})
 	got := entity.AppendEvent(1300, h, body)
-	entity.PutRevision(got, 0x0807060504030201)
+	kv.PutRevision(got, 0x0807060504030201)
 	if !bytes.Equal(got, want) {
 		t.Errorf("row = %x, want %x", got, want)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/mutant"
 	"kith/actors/pb"
+	"kith/storage/kv"
 )
 
 // A Tx is an atomic transaction on one entity. Do not retain it or its View after the Step.
@@ -71,7 +72,7 @@ func (l *eventRow) revision() uint64 {
 	if l.hasRevision {
 		return 0
 	}
-	return getRevision(l.val)
+	return kv.Revision(l.val)
 }
 
 // txPool recycles transactions. Without it, the Tx is over a quarter of the garbage per message. A
@@ -275,7 +276,7 @@ func (tx *Tx) Rewrite(seq uint64, body Message) {
 
 // replaceRow overwrites an event's row with val, and preserves its revision.
 func (tx *Tx) replaceRow(old eventRow, val []byte) {
-	PutRevision(val, old.revision())
+	kv.PutRevision(val, old.revision())
 	tx.removed = append(tx.removed, seqRange{old.seq, old.seq})
 	tx.saveInlineReply(old)
 	row := eventRow{seq: old.seq, val: val, hasRevision: old.hasRevision}

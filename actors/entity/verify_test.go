@@ -13,6 +13,7 @@ import (
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
 	"kith/actors/pb"
+	"kith/storage/kv"
 )
 
 // recount is a check of the counts: none may be negative.
@@ -114,7 +115,7 @@ func (w *fixture) withHeader(seq uint64, change func(*entity.Header)) entity.Wri
 func (w *fixture) withRevision(seq, revision uint64) entity.Write {
 	w.Helper()
 	row := w.row(entity.LogKey(one, seq))
-	entity.PutRevision(row.Val, revision)
+	kv.PutRevision(row.Val, revision)
 	return row
 }
 

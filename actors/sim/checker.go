@@ -11,6 +11,7 @@ import (
 	"kith/actors/host"
 	"kith/actors/mutant"
 	"kith/actors/pb"
+	"kith/storage/kv"
 )
 
 // checker verifies a world against two models of the store: the current model, which includes every Step's
@@ -201,7 +202,7 @@ func diffWrites(got, want []entity.Write) string {
 
 func withoutRevision(val []byte) []byte {
 	val = bytes.Clone(val)
-	entity.PutRevision(val, 0)
+	kv.PutRevision(val, 0)
 	return val
 }
 

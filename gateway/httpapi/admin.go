@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -308,9 +307,9 @@ func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator
 		})
 		return
 	}
-	var refused *entity.Error
+	refused, isPublic := entity.AsError(err)
 	switch {
-	case errors.As(err, &refused):
+	case isPublic:
 		ProblemOf(refused).write(ctx)
 	case err != nil: // Internal errors are safe to show to the operator.
 		ProblemOf(errAdminOperationFailed.With(err)).write(ctx)
