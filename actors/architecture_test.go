@@ -292,7 +292,8 @@ func (c *checker) checkImports() {
 	for _, i := range c.file.Imports {
 		pkg, ours := strings.CutPrefix(importPath(i), module)
 		if importPath(i)+"/" == module {
-			pkg, ours = ".", true
+			pkg = "."
+			ours = true
 		}
 		switch {
 		case c.layer != e2eeClient && (strings.HasPrefix(pkg, "maunium.net/") || strings.HasPrefix(pkg, "filippo.io/age")):

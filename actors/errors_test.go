@@ -92,7 +92,8 @@ func errorUses(dir string, file *ast.File) (uses []errorUse) {
 			imports[path.Base(imported)] = imported
 		}
 	}
-	values, ignored := map[ast.Node]int{}, map[ast.Node]bool{}
+	values := map[ast.Node]int{}
+	ignored := map[ast.Node]bool{}
 	ast.Inspect(file, func(n ast.Node) bool {
 		if ignored[n] {
 			return false
@@ -123,7 +124,9 @@ func errorUses(dir string, file *ast.File) (uses []errorUse) {
 func parseErrors(t *testing.T) (*token.FileSet, map[string]*ast.File, map[string]declaredError) {
 	t.Helper()
 	declaration := regexp.MustCompile(`(?m)^(?:var |\t)(\w+) += (?:entity\.)?DefineError\([\w.]+, "(\w+)",\s+(.*)`)
-	positions, files, declared := token.NewFileSet(), map[string]*ast.File{}, map[string]declaredError{}
+	positions := token.NewFileSet()
+	files := map[string]*ast.File{}
+	declared := map[string]declaredError{}
 	for name, text := range readTree(t, `\.go$`, "actors", "docs", "gateway", "internal", "storage") {
 		if strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, ".pb.go") {
 			continue
@@ -146,7 +149,9 @@ func parseErrors(t *testing.T) (*token.FileSet, map[string]*ast.File, map[string
 // readTree returns the files under dirs whose paths match pattern, by their paths in the repository.
 func readTree(t *testing.T, pattern string, dirs ...string) map[string][]byte {
 	t.Helper()
-	root, wanted, files := os.DirFS(".."), regexp.MustCompile(pattern), map[string][]byte{}
+	root := os.DirFS("..")
+	wanted := regexp.MustCompile(pattern)
+	files := map[string][]byte{}
 	for _, dir := range dirs {
 		err := fs.WalkDir(root, dir, func(name string, _ fs.DirEntry, err error) error {
 			if err == nil && wanted.MatchString(name) {

@@ -119,7 +119,8 @@ func (m *dialogUser) list() (dialogs int) {
 	for cursor := ""; ; {
 		page := m.call("Dialogs.List", &pb.ListDialogsRequest{Cursor: cursor, Totals: cursor == ""}).(*pb.ListDialogsResponse)
 		dialogs += len(page.Dialogs)
-		if cursor = page.Cursor; cursor == "" {
+		cursor = page.Cursor
+		if cursor == "" {
 			return dialogs
 		}
 	}
@@ -130,7 +131,8 @@ func (m *dialogUser) sync(token string) (dialogs int, next string) {
 	for {
 		page := m.call("Dialogs.Sync", &pb.SyncRequest{Token: token}).(*pb.SyncResponse)
 		dialogs += len(page.Dialogs)
-		if token = page.Token; !page.More {
+		token = page.Token
+		if !page.More {
 			return dialogs, token
 		}
 	}
@@ -147,8 +149,14 @@ func BenchmarkDialogs(b *testing.B) {
 		ask  func() int
 	}{
 		{"list", dialogsOfOne, m.list},
-		{"sync/nothing", 0, func() int { n, _ := m.sync(known); return n }},
-		{"sync/all", dialogsOfOne, func() int { n, _ := m.sync(""); return n }},
+		{"sync/nothing", 0, func() int {
+			n, _ := m.sync(known)
+			return n
+		}},
+		{"sync/all", dialogsOfOne, func() int {
+			n, _ := m.sync("")
+			return n
+		}},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			b.ReportAllocs()
@@ -177,7 +185,9 @@ func TestAppStart_UsesLittleOfRateLimit(t *testing.T) {
 		m.call("Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: id, RequestId: "read", Seq: 1 << 40})
 	}
 	pol, _ := policy.Profile("kaliu")
-	requests, user, now := ratelimit.NewRequests(new(tenancy.Registry)), ratelimit.User{Tenant: 1, Number: 1}, time.Now()
+	requests := ratelimit.NewRequests(new(tenancy.Registry))
+	user := ratelimit.User{Tenant: 1, Number: 1}
+	now := time.Now()
 	at := func() time.Time { return now }
 	m.paid = func(r entity.Result) {
 		if wait := requests.Take(user, &pol, now); wait > 0 {

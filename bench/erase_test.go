@@ -36,7 +36,8 @@ func BenchmarkErase(b *testing.B) {
 		}
 		wave.Wait()
 	}
-	began, used := time.Now(), cpuOf(b, syscall.RUSAGE_SELF)
+	began := time.Now()
+	used := cpuOf(b, syscall.RUSAGE_SELF)
 	b.ResetTimer()
 	m.call("Accounts.Delete", &pb.DeleteAccountRequest{UserId: "ann"})
 	for !m.host.Settled() {

@@ -86,7 +86,8 @@ func openStore(b testing.TB) *storage.DB {
 // direction, so that the benchmark measures the steady state. consumers may be nil.
 func newBenchServer(b testing.TB, d wire.Dialect, loops int, consumers map[string]host.Consumer) *benchServer {
 	w := &benchServer{b: b, dialect: d, store: &countingStore{DB: openStore(b)}}
-	r, pol := registry(b), benchPolicy(b)
+	r := registry(b)
+	pol := benchPolicy(b)
 	hub, err := session.NewHub(session.Config{Registry: r, Version: "bench"})
 	if err != nil {
 		b.Fatal(err)
@@ -290,8 +291,10 @@ func (l *loop) run() {
 		}
 		l.hasDirty.Store(false)
 		l.mu.Lock()
-		list, work := l.dirty, l.work
-		l.dirty, l.work = l.spare[:0], nil
+		list := l.dirty
+		work := l.work
+		l.dirty = l.spare[:0]
+		l.work = nil
 		l.mu.Unlock()
 		for _, f := range work {
 			f()
@@ -315,7 +318,10 @@ func (l *loop) signal() {
 func (l *loop) do(f func()) {
 	over := make(chan struct{})
 	l.mu.Lock()
-	l.work = append(l.work, func() { f(); close(over) })
+	l.work = append(l.work, func() {
+		f()
+		close(over)
+	})
 	l.mu.Unlock()
 	l.signal()
 	<-over

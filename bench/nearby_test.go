@@ -22,17 +22,21 @@ var crowd = flag.Int("crowd", 20_000, "how many people are in the stadium of Ben
 // BenchmarkNearby measures a page of people nearby as a city fills, through the real host and store. It is the same
 // page each time. `kith load nearby` measures those of many people, and moves.
 func BenchmarkNearby(b *testing.B) {
-	w, r, centre := newLoginServer(b, 0), rand.New(rand.NewPCG(1, 1)), geo.Point{Lat: 48.861, Lng: 2.336}
+	w := newLoginServer(b, 0)
+	r := rand.New(rand.NewPCG(1, 1))
+	centre := geo.Point{Lat: 48.861, Lng: 2.336}
 	number, _ := w.host.Tenant(tenant)
 	person := func(i int) entity.Caller {
 		who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i), netip.Addr{})
 		return who
 	}
-	stadium, shown := geo.At(centre, geo.Finest).String(), 0
+	stadium := geo.At(centre, geo.Finest).String()
+	shown := 0
 	fill := func(people int, cell func() string) {
 		var all sync.WaitGroup
 		for room := make(chan struct{}, 256); shown < people; shown++ {
-			who, show := person(shown), &pb.ShowNearbyRequest{Cell: cell()}
+			who := person(shown)
+			show := &pb.ShowNearbyRequest{Cell: cell()}
 			room <- struct{}{}
 			all.Go(func() {
 				w.call(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "nearby", Version: 1})
@@ -76,7 +80,10 @@ func BenchmarkEncounter(b *testing.B) {
 		for i, room := 0, make(chan struct{}, 256); i < 2*b.N; i++ {
 			who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i), netip.Addr{})
 			room <- struct{}{}
-			done.Go(func() { do(i, who); <-room })
+			done.Go(func() {
+				do(i, who)
+				<-room
+			})
 		}
 		for done.Wait(); !w.host.Settled(); {
 			time.Sleep(time.Millisecond)
@@ -85,7 +92,8 @@ func BenchmarkEncounter(b *testing.B) {
 	all(func(_ int, who entity.Caller) {
 		w.call(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "encounters", Version: 1})
 	})
-	part, began := uint32(meeting.PartOf(w.host.Now())), cpuOf(b, syscall.RUSAGE_SELF)
+	part := uint32(meeting.PartOf(w.host.Now()))
+	began := cpuOf(b, syscall.RUSAGE_SELF)
 	b.ResetTimer()
 	all(func(i int, who entity.Caller) {
 		word := fmt.Appendf([]byte{byte(i / 2)}, "%015d", i/2)

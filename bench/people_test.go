@@ -45,7 +45,8 @@ func BenchmarkPeople(b *testing.B) {
 			all = append(all, fmt.Sprintf(`{"id":%d,"subscribe":{"channel":"p:%s"}}`, i+2, id))
 			end = append(end, fmt.Sprintf(`{"id":%d,"unsubscribe":{"channel":"p:%s"}}`, i+100, id))
 		}
-		began, revision := cpuOf(b, syscall.RUSAGE_SELF), w.host.Published(entity.Ref{})
+		began := cpuOf(b, syscall.RUSAGE_SELF)
+		revision := w.host.Published(entity.Ref{})
 		for b.Loop() {
 			s.Receive([]byte(strings.Join(all, "\n")))
 			w.await(s, `"subscribe":`, len(all))
@@ -78,7 +79,8 @@ func BenchmarkMay(b *testing.B) {
 	w.call(friend, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_INVITE, UserIds: []string{"somebody"}, Rule: pb.SetPrivacyExceptionRequest_REFUSED})
 	r := w.hub.Registry
 	call := &entity.Call{Method: r.ByName("Groups.MayAdd"), To: friend.Ref(), Caller: me, Req: &pb.MayAddRequest{UserId: "friend0"}}
-	view, turn := w.store.Snapshot(), entity.Env{Now: time.Now(), Policy: benchPolicy(b)}
+	view := w.store.Snapshot()
+	turn := entity.Env{Now: time.Now(), Policy: benchPolicy(b)}
 	defer func() { _ = view.Close() }() // It only reads.
 	b.ReportAllocs()
 	began := cpuOf(b, syscall.RUSAGE_SELF)

@@ -35,7 +35,8 @@ func BenchmarkRoom(b *testing.B) {
 	measure := func(method string, req func(i int) proto.Message) {
 		b.Run(method, func(b *testing.B) {
 			b.ReportAllocs()
-			began, revision := cpuOf(b, syscall.RUSAGE_SELF), w.host.Published(entity.Ref{})
+			began := cpuOf(b, syscall.RUSAGE_SELF)
+			revision := w.host.Published(entity.Ref{})
 			for i := 0; b.Loop(); i++ {
 				w.call(me, method, req(i))
 			}

@@ -97,12 +97,15 @@ func (l *stagedConn) Write(b []byte) int {
 
 // A stagedServer implements host.Scheduler, host.Clock and session.Flusher.
 
-func (*stagedServer) Spawn(*host.Activation)                  {}
-func (*stagedServer) Stop(*host.Activation)                   {}
-func (*stagedServer) Wake()                                   {}
-func (*stagedServer) Flush()                                  {}
-func (y *stagedServer) Send(b *host.Activation, j *host.Job)  { y.jobs = append(y.jobs, job{b, j}) }
-func (y *stagedServer) Query(f func()) bool                   { y.queries = append(y.queries, f); return true }
+func (*stagedServer) Spawn(*host.Activation)                 {}
+func (*stagedServer) Stop(*host.Activation)                  {}
+func (*stagedServer) Wake()                                  {}
+func (*stagedServer) Flush()                                 {}
+func (y *stagedServer) Send(b *host.Activation, j *host.Job) { y.jobs = append(y.jobs, job{b, j}) }
+func (y *stagedServer) Query(f func()) bool {
+	y.queries = append(y.queries, f)
+	return true
+}
 func (*stagedServer) After(time.Duration, func()) func() bool { return func() bool { return true } }
 func (*stagedServer) Now() time.Time                          { return time.Now() }
 func (*stagedServer) Elapsed() time.Duration                  { return time.Since(epoch) }
@@ -160,7 +163,8 @@ func (y *stagedServer) measure(b *testing.B, inFlight int) {
 	rounds := max(2, b.N/(len(y.conns)*inFlight))
 	n := rounds * len(y.conns) * inFlight
 	y.cpu = [stages]time.Duration{}
-	began, outside := cpuOf(b, syscall.RUSAGE_SELF), time.Duration(0)
+	began := cpuOf(b, syscall.RUSAGE_SELF)
+	outside := time.Duration(0)
 	for i := range rounds {
 		y.count = i == rounds-1 // The last round.
 		outside += y.round(b, frames)

@@ -65,7 +65,8 @@ func TestReference_QuotaErrorsAreNotTransient(t *testing.T) {
 // The scripts have the real outcomes of calls. If this still fails after `make generate`, then
 // internal/tools/generate/effects.go cannot follow the way in which a handler is written.
 func TestReference_CoversScriptEffects(t *testing.T) {
-	methods, checked := map[string]*method{}, map[string]int{}
+	methods := map[string]*method{}
+	checked := map[string]int{}
 	for _, m := range newSite(example()).methods {
 		methods[m.Name] = m
 	}
@@ -83,7 +84,8 @@ func TestReference_CoversScriptEffects(t *testing.T) {
 			outcome, _, _ = strings.Cut(outcome, "\ntimer ")
 			for line := range strings.SplitSeq(outcome, "\n") {
 				kind, listed := lists(methods[words[1]], line)
-				if checked[kind]++; !listed && !(held && kind == "later") {
+				checked[kind]++
+				if !listed && !(held && kind == "later") {
 					t.Errorf("%s: the reference of %s lacks %q; run make generate", file, words[1], line)
 				}
 			}
@@ -159,7 +161,8 @@ func TestExamples_AreValidRequests(t *testing.T) {
 }
 
 func TestLinks_ResolveInSite(t *testing.T) {
-	files, pages := Files(example("dev")), map[string]string{}
+	files := Files(example("dev"))
+	pages := map[string]string{}
 	var follow func(from, link string)
 	follow = func(from, link string) {
 		path, place, _ := strings.Cut(link, "#")
@@ -171,7 +174,8 @@ func TestLinks_ResolveInSite(t *testing.T) {
 			if body == nil {
 				t.Fatalf("%s links to %s, which does not exist", from, link)
 			}
-			if pages[path] = string(body()); strings.Contains(pages[path], "raw HTML omitted") {
+			pages[path] = string(body())
+			if strings.Contains(pages[path], "raw HTML omitted") {
 				t.Errorf("%s has lost text that looks like HTML", path)
 			}
 			before, after := ` href="`, `"`
@@ -188,7 +192,8 @@ func TestLinks_ResolveInSite(t *testing.T) {
 			t.Errorf("%s links to %s, which is not exactly one place", from, link)
 		}
 	}
-	if follow("", home); pages["/docs/Todos.Add"] == "" || pages[llmsPath] == "" {
+	follow("", home)
+	if pages["/docs/Todos.Add"] == "" || pages[llmsPath] == "" {
 		t.Errorf("the links lead to only %d files", len(pages))
 	}
 }

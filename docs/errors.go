@@ -58,7 +58,9 @@ func (s *site) methodErrors(b *markdown, m *method) {
 // errorTexts returns the errors that the generator found for a method, and those that the method's
 // comment names, sorted by code. See splitError for their format.
 func (s *site) errorTexts(m *method) []string {
-	texts, comment, found := slices.Clone(m.Refusals), s.comment(m.rpc), strings.Join(m.Refusals, "\n")
+	texts := slices.Clone(m.Refusals)
+	comment := s.comment(m.rpc)
+	found := strings.Join(m.Refusals, "\n")
 	for _, e := range s.errors {
 		if strings.Contains(comment, "`"+e.Reason+"`") && !strings.Contains(found, " "+e.Reason+":") {
 			texts = append(texts, fmt.Sprintf("%s %s: %s", e.Code, e.Reason, e.Msg))
@@ -98,7 +100,8 @@ func (s *site) problemSchema() object {
 		reasons = append(reasons, e.Reason)
 		list.line("- `%s` (%s): %s", e.Reason, e.Code, prose(e.Msg))
 	}
-	text, number := object{"type": "string"}, object{"type": "integer", "format": "int32"}
+	text := object{"type": "string"}
+	number := object{"type": "integer", "format": "int32"}
 	return described(record(object{
 		"type": text, "title": text, "status": number, "limit": number, "instance": text,
 		"code":   object{"type": "string", "enum": names(s.errorsByCode()), "description": "The general class of the error."},

@@ -43,7 +43,8 @@ func (s *site) link(n ast.Node, written []byte) {
 	case *ast.CodeSpan:
 		if name, ok := n.FirstChild().(*ast.Text); ok {
 			link := ast.NewLink()
-			if link.Destination = []byte(s.address(string(name.Value(written)))); len(link.Destination) > 0 {
+			link.Destination = []byte(s.address(string(name.Value(written))))
+			if len(link.Destination) > 0 {
 				n.Parent().ReplaceChild(n.Parent(), n, link)
 				link.AppendChild(link, n)
 			}

@@ -18,7 +18,9 @@ const schemaPath = "#/components/schemas/"
 // openAPI returns the OpenAPI document for the HTTP API. It uses OpenAPI 3.0, which more code generators
 // support than 3.1.
 func (s *site) openAPI() []byte {
-	paths, schemas, tags := filePaths(), object{"Problem": s.problemSchema()}, []object{}
+	paths := filePaths()
+	schemas := object{"Problem": s.problemSchema()}
+	tags := []object{}
 	for _, d := range s.types {
 		schemas[s.schemaName(d)] = s.schema(d, nil)
 	}
@@ -121,15 +123,18 @@ func (s *site) schema(d protoreflect.Descriptor, required []string) object {
 
 // addEventSchemas adds a schema for each event, and an Event union discriminated by "type".
 func (s *site) addEventSchemas(schemas object) {
-	number, text := scalarSchema(protoreflect.Int64Kind), scalarSchema(protoreflect.StringKind)
-	all, mapping := []object{}, object{}
+	number := scalarSchema(protoreflect.Int64Kind)
+	text := scalarSchema(protoreflect.StringKind)
+	all := []object{}
+	mapping := object{}
 	for _, name := range names(s.events) {
 		body := typeName(s.events[name])
 		schemas[body] = s.schema(s.events[name], nil)
 		schemas[body+"Event"] = record(object{
 			"type": object{"type": "string", "enum": []string{name}}, "seq": number, "at": number, "by": text, "channel": text, "body": ref(body),
 		}, "type", "body")
-		all, mapping[name] = append(all, ref(body+"Event")), schemaPath+body+"Event"
+		all = append(all, ref(body+"Event"))
+		mapping[name] = schemaPath + body + "Event"
 	}
 	schemas["Event"] = object{"oneOf": all, "discriminator": object{"propertyName": "type", "mapping": mapping}}
 }

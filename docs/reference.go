@@ -100,7 +100,8 @@ func (s *site) methodPage(m *method) string {
 
 // access returns a paragraph that explains how to call m and which credentials it requires.
 func (m *method) access() string {
-	kind, scope := "command", func(s pb.Op_Scope) string { return "`" + strings.ToLower(s.String()) + "`" }
+	kind := "command"
+	scope := func(s pb.Op_Scope) string { return "`" + strings.ToLower(s.String()) + "`" }
 	if m.ReadOnly() {
 		kind = "query"
 	}

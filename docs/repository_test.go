@@ -41,7 +41,8 @@ func TestLinks_ResolveInRepository(t *testing.T) {
 	for _, from := range written(".md") {
 		for _, link := range markdownLink.FindAllStringSubmatch(string(must(fs.ReadFile(repository, from))), -1) {
 			to, place, _ := strings.Cut(link[1], "#")
-			if to = path.Join(path.Dir(from), to); link[1][0] == '#' {
+			to = path.Join(path.Dir(from), to)
+			if link[1][0] == '#' {
 				to = from
 			}
 			if slices.Contains(made, to) {

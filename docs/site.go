@@ -55,7 +55,8 @@ func newSite(server Server) *site {
 	for _, m := range server.Registry.PublicMethods() {
 		pkg := m.New().ProtoReflect().Descriptor().ParentFile().Package()
 		rpc := must(protoregistry.GlobalFiles.FindDescriptorByName(pkg + "." + protoreflect.FullName(m.Name))).(protoreflect.MethodDescriptor)
-		s.methods, s.packages[pkg] = append(s.methods, &method{Method: m, rpc: rpc}), true
+		s.methods = append(s.methods, &method{Method: m, rpc: rpc})
+		s.packages[pkg] = true
 		s.addTypes(rpc.Input())
 		s.addTypes(rpc.Output())
 	}

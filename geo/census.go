@@ -43,7 +43,8 @@ type Census struct {
 // semicolons. Comments start with #. Each line gives the center of a grid square that is side meters wide,
 // or of a town if side is Towns.
 func ReadCensus(r io.Reader, side float64) (*Census, error) {
-	c, lines := &Census{side: side}, bufio.NewScanner(r)
+	c := &Census{side: side}
+	lines := bufio.NewScanner(r)
 	for n := 1; lines.Scan(); n++ {
 		line, _, _ := strings.Cut(lines.Text(), "#")
 		fields := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\r,;", r) })
@@ -90,7 +91,8 @@ func (c *Census) add(people float64, at Point) {
 func (c *Census) AddTown(people float64, at Point) {
 	const perDot, goldenAngle, kmPerDegree = 250, 2.399963, 111.195
 	density := min(10_000, max(1500, 2500*math.Pow(people/100_000, .25)))
-	radius, dots := math.Sqrt(people/density/math.Pi)/kmPerDegree, math.Ceil(people/perDot)
+	radius := math.Sqrt(people/density/math.Pi) / kmPerDegree
+	dots := math.Ceil(people / perDot)
 	for i := 0.0; i < dots; i++ {
 		far := radius * math.Sqrt((i+.5)/dots)
 		sin, cos := math.Sincos(i * goldenAngle)
@@ -104,9 +106,11 @@ var ErrEmptyCensus = errors.New("the total population is zero")
 // Validate rejects implausible data, such as regional totals given as small grid squares. A map built from
 // such data would treat sparsely populated cells as crowded.
 func (c *Census) Validate() error {
-	all, most := 0.0, maxCellPopulation*max(1, c.side*c.side/1e6)
+	all := 0.0
+	most := maxCellPopulation * max(1, c.side*c.side/1e6)
 	for _, a := range slices.Sorted(maps.Keys(c.cells)) {
-		if all += c.cells[a]; c.cells[a] > most {
+		all += c.cells[a]
+		if c.cells[a] > most {
 			return fmt.Errorf("a population of %.0f is implausible for the %.2f km² around %s", c.cells[a], a.SquareKm(), a.Centre())
 		}
 	}
@@ -199,7 +203,8 @@ func standaloneChildren(a Area, sums map[Area]float64) []Area {
 	parts := a.children()
 	enough := func(part Area) bool { return sums[part] >= MinResidents && part.SquareKm() >= minSquareKm }
 	slices.SortStableFunc(parts, func(p, q Area) int { return cmp.Compare(sums[p], sums[q]) })
-	own, rest := slices.DeleteFunc(slices.Clone(parts), func(part Area) bool { return !enough(part) }), 0.0
+	own := slices.DeleteFunc(slices.Clone(parts), func(part Area) bool { return !enough(part) })
+	rest := 0.0
 	for _, part := range parts {
 		if !enough(part) {
 			rest += sums[part]
@@ -245,10 +250,12 @@ func (c *Census) Survey(m *Map) (s Survey, err error) {
 	}
 	for _, district := range c.districts() {
 		cells, _ := h3.Cell(district).Children(Finest) // Fails only for invalid cells.
-		people, inside := map[Area]float64{}, map[Area][]Area{}
+		people := map[Area]float64{}
+		inside := map[Area][]Area{}
 		for _, cell := range cells {
 			a := m.PublicArea(Area(cell))
-			people[a], inside[a] = people[a]+c.cells[Area(cell)], append(inside[a], Area(cell))
+			people[a] = people[a] + c.cells[Area(cell)]
+			inside[a] = append(inside[a], Area(cell))
 		}
 		for _, a := range slices.Sorted(maps.Keys(people)) {
 			switch first := inside[a][0]; {

@@ -73,7 +73,8 @@ func TestArea_BitsMatchH3(t *testing.T) {
 		pentagons, _ := h3.Pentagons(res)
 		for _, p := range pentagons {
 			disk, _ := p.GridDisk(2)
-			if cells = append(cells, disk...); len(Area(p).WithNeighbours()) != 6 {
+			cells = append(cells, disk...)
+			if len(Area(p).WithNeighbours()) != 6 {
 				t.Fatalf("around the pentagon %v are %v", p, Area(p).WithNeighbours())
 			}
 		}
@@ -97,13 +98,17 @@ func TestArea_BitsMatchH3(t *testing.T) {
 }
 
 func TestDistanceBand_IsUpperBound(t *testing.T) {
-	r, said := rand.New(rand.NewPCG(2, 1)), map[uint32]int{}
+	r := rand.New(rand.NewPCG(2, 1))
+	said := map[uint32]int{}
 	for range 50_000 {
-		p, degrees := anywhere(r), math.Pow(10, r.Float64()*2-.5)/111
+		p := anywhere(r)
+		degrees := math.Pow(10, r.Float64()*2-.5) / 111
 		q := Point{min(90, max(-90, p.Lat+degrees*r.NormFloat64())), p.Lng + degrees*r.NormFloat64()/max(.001, math.Cos(p.Lat*math.Pi/180))}
-		a, b := At(p, Finest).Parent(Coarsest+r.IntN(4)), At(q, Finest).Parent(Coarsest+r.IntN(4))
+		a := At(p, Finest).Parent(Coarsest + r.IntN(4))
+		b := At(q, Finest).Parent(Coarsest + r.IntN(4))
 		km, near := DistanceBand(a, b)
-		if said[km]++; near && DistanceMetres(p, q) > float64(km)*1000 {
+		said[km]++
+		if near && DistanceMetres(p, q) > float64(km)*1000 {
 			t.Fatalf("%v and %v are %.0f m apart, but said to be within %d km", p, q, DistanceMetres(p, q), km)
 		}
 	}
@@ -141,7 +146,8 @@ func TestStays_MatchesVectors(t *testing.T) {
 func TestStays_HomeAtBorderKeepsOneCell(t *testing.T) {
 	corners, _ := h3.Cell(At(louvre, Finest)).Boundary()
 	home := Point{(corners[0].Lat + corners[1].Lat) / 2, (corners[0].Lng + corners[1].Lng) / 2}
-	r, now := rand.New(rand.NewPCG(1, 1)), time.Unix(0, 0)
+	r := rand.New(rand.NewPCG(1, 1))
+	now := time.Unix(0, 0)
 	var s Stays
 	fixed, said := map[Area]bool{}, map[Area]bool{}
 	for range 400 { // Longer than a place is remembered, and with more places than that.
@@ -180,14 +186,16 @@ func TestStays_AreBoundedAndExpire(t *testing.T) {
 	if len(s.known) != maxStays {
 		t.Errorf("it remembers %d places, want %d", len(s.known), maxStays)
 	}
-	if s.Report(Fix{Point: louvre, At: time.Time{}.Add(2 * stayTTL)}); len(s.known) != 1 {
+	s.Report(Fix{Point: louvre, At: time.Time{}.Add(2 * stayTTL)})
+	if len(s.known) != 1 {
 		t.Errorf("it still remembers %d more", len(s.known)-1)
 	}
 }
 
 func TestCensus_TownMapPassesSurvey(t *testing.T) {
 	pentagons, _ := h3.Pentagons(Finest)
-	r, finest := rand.New(rand.NewPCG(4, 1)), 0
+	r := rand.New(rand.NewPCG(4, 1))
+	finest := 0
 	for _, at := range []Point{louvre, {-16.85, 179.999}, {89.9, 0}, Area(pentagons[0]).Centre(), anywhere(r), anywhere(r)} {
 		c := Census{}
 		c.AddTown(400_000, at)
@@ -200,7 +208,8 @@ func TestCensus_TownMapPassesSurvey(t *testing.T) {
 			t.Fatal(err)
 		}
 		s, err := c.Survey(m)
-		if finest += s[0].Areas; err != nil || c.Validate() != nil {
+		finest += s[0].Areas
+		if err != nil || c.Validate() != nil {
 			t.Errorf("around %v: %v, %v", at, err, c.Validate())
 		}
 		if suva := At(Point{-18.14, 178.44}, Finest); m.PublicArea(suva) != suva {
@@ -243,7 +252,8 @@ func TestCensus_GridMapPassesSurvey(t *testing.T) {
 		for _, at := range []Point{louvre, {-16.85, 179.999}, {89.99, 0}, Area(pentagons[0]).Centre()} {
 			c := grid(t, r, at, g.side, g.most)
 			s, err := c.Survey(c.Divide(World()))
-			if areas += s[Finest-g.finest].Areas; err != nil || c.Validate() != nil {
+			areas += s[Finest-g.finest].Areas
+			if err != nil || c.Validate() != nil {
 				t.Errorf("squares of %.0f m around %v: %v, %v", g.side, at, err, c.Validate())
 			}
 		}
@@ -308,7 +318,8 @@ func FuzzParseMap(f *testing.F) {
 }
 
 func BenchmarkPublicArea(b *testing.B) {
-	m, a := World(), At(louvre, Finest)
+	m := World()
+	a := At(louvre, Finest)
 	for b.Loop() {
 		m.PublicArea(a)
 	}

@@ -22,7 +22,8 @@ func (c *Census) squareRadius() float64 { return c.side / math.Sqrt2 }
 // enclosingCell returns the smallest cell whose descendants cover a circle. It returns false if the circle
 // crosses a district boundary.
 func enclosingCell(centre Point, metres float64) (Area, bool) {
-	at, touched := toVector(centre), []Area{At(centre, Finest)}
+	at := toVector(centre)
+	touched := []Area{At(centre, Finest)}
 	all := touched[0]
 	if all.fromOutline(at) > metres {
 		return all, true
@@ -46,11 +47,14 @@ func enclosingCell(centre Point, metres float64) (Area, bool) {
 // for the Earth's curvature.
 func (a Area) fromOutline(at vector) float64 {
 	corners, _ := h3.Cell(a).Boundary() // Fails only for invalid cells.
-	least, from := math.Inf(1), toVector(Point(corners[len(corners)-1]))
+	least := math.Inf(1)
+	from := toVector(Point(corners[len(corners)-1]))
 	for _, corner := range corners {
 		to := toVector(Point(corner))
-		edge, way := to.plus(-1, from), at.plus(-1, from)
-		least, from = min(least, way.plus(-min(1, max(0, way.dot(edge)/edge.dot(edge))), edge).length()), to
+		edge := to.plus(-1, from)
+		way := at.plus(-1, from)
+		least = min(least, way.plus(-min(1, max(0, way.dot(edge)/edge.dot(edge))), edge).length())
+		from = to
 	}
 	return least - 1
 }
@@ -62,7 +66,9 @@ func (m *Map) publicAreaOfCircle(centre Point, metres float64) (Area, bool) {
 	const betweenRings, onTheRim = 200, 25 // sample spacing in meters
 	sinLat, cosLat := math.Sincos(centre.Lat * math.Pi / 180)
 	sinLng, cosLng := math.Sincos(centre.Lng * math.Pi / 180)
-	at, north, east := toVector(centre), vector{-sinLat * cosLng, -sinLat * sinLng, cosLat}, vector{-sinLng, cosLng, 0}
+	at := toVector(centre)
+	north := vector{-sinLat * cosLng, -sinLat * sinLng, cosLat}
+	east := vector{-sinLng, cosLng, 0}
 	a := m.PublicArea(At(centre, Finest))
 	for far, step := metres, float64(onTheRim); far > 0; far, step = far-betweenRings, betweenRings {
 		points := math.Ceil(2 * math.Pi * far / step)
@@ -88,7 +94,8 @@ func (c *Census) isolatedPopulation() (people float64) {
 		boxes[boxOf(at)] = append(boxes[boxOf(at)], at)
 	}
 	for _, s := range c.squares {
-		at, found := toVector(s.centre), false
+		at := toVector(s.centre)
+		found := false
 		for i, box := int32(0), boxOf(at); i < 27 && !found; i++ {
 			found = slices.ContainsFunc(boxes[[3]int32{box[0] + i%3 - 1, box[1] + i/3%3 - 1, box[2] + i/9 - 1}], func(other vector) bool {
 				return other != at && other.plus(-1, at).length() <= next

@@ -63,7 +63,8 @@ func (m *Map) Bytes() (b []byte) {
 		b = binary.AppendUvarint(b, uint64(len(l.cells)))
 		last := uint64(0)
 		for _, c := range l.cells {
-			b, last = binary.AppendUvarint(b, c-last), c
+			b = binary.AppendUvarint(b, c-last)
+			last = c
 		}
 		b = append(b, l.parts...)
 	}
@@ -72,20 +73,24 @@ func (m *Map) Bytes() (b []byte) {
 
 // ParseMap decodes a map encoded by Bytes. The map retains b.
 func ParseMap(b []byte) (*Map, error) {
-	m, damaged := &Map{}, errors.New("the area map is invalid or truncated; create one with `kith geo areas`")
+	m := &Map{}
+	damaged := errors.New("the area map is invalid or truncated; create one with `kith geo areas`")
 	for i := range m.levels {
 		count, n := binary.Uvarint(b)
 		if n <= 0 || count > uint64(len(b)) {
 			return nil, damaged
 		}
-		l, last := &m.levels[i], uint64(0)
-		b, l.cells = b[n:], make([]uint64, count)
+		l := &m.levels[i]
+		last := uint64(0)
+		b = b[n:]
+		l.cells = make([]uint64, count)
 		for j := range l.cells {
 			step, n := binary.Uvarint(b)
 			if n <= 0 || step >= 1<<orderBits || step == 0 && j > 0 {
 				return nil, damaged
 			}
-			b, last = b[n:], last+step
+			b = b[n:]
+			last = last + step
 			l.cells[j] = last
 		}
 		if count > uint64(len(b)) {

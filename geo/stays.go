@@ -71,11 +71,13 @@ func (s *Stays) Report(f Fix) Area {
 	if i := s.placeOf(f); i < 0 {
 		here = stay{Fix: f, cell: s.newCell(f, res)}
 	} else {
-		if here = s.known[i]; s.stillAt(i, f) {
+		here = s.known[i]
+		if s.stillAt(i, f) {
 			res = max(res, s.reported.Res())
 		}
 		if here.fixes > 0 || f.At.Sub(here.At) >= minStay {
-			here.At, here.fixes = f.At, here.fixes+1
+			here.At = f.At
+			here.fixes = here.fixes + 1
 		}
 		s.known = slices.Delete(s.known, i, i+1)
 	}
@@ -91,13 +93,15 @@ func (s *Stays) Report(f Fix) Area {
 // place if possible. Otherwise, places are ranked by distance divided by their number of fixes. Ranking by
 // distance or recency alone would make imprecise fixes at home flip between nearby places.
 func (s *Stays) placeOf(f Fix) int {
-	found, least := -1, math.Inf(1)
+	found := -1
+	least := math.Inf(1)
 	for i, k := range s.known {
 		d := DistanceMetres(k.Point, f.Point)
 		switch score := d / float64(k.fixes+1); {
 		case d > samePlaceRadius(k.Accuracy, f.Accuracy), samePlaceRadius(k.Accuracy, 0) > 2*samePlaceRadius(f.Accuracy, 0): // Too far away, or f is much more precise.
 		case score <= least, samePlaceRadius(f.Accuracy, 0) > samePlace && s.stillAt(i, f):
-			found, least = i, score
+			found = i
+			least = score
 		}
 	}
 	return found

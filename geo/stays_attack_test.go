@@ -75,7 +75,9 @@ func fixAt(r *rand.Rand, p Point, rough float64, now time.Time) Fix {
 // it, or if the phone still says what it said on the way.
 func nights(r *rand.Rand, home Point, rough float64, remembers bool) map[Area]int {
 	var phone Stays
-	news, last, now := map[Area]int{}, Area(0), time.Unix(0, 0)
+	news := map[Area]int{}
+	last := Area(0)
+	now := time.Unix(0, 0)
 	for range 60 {
 		now = now.Add(16 * time.Hour)
 		way := phone.Report(fixAt(r, jitter(r, home, 3000), rough, now))
@@ -108,7 +110,8 @@ func newAttacker(r *rand.Rand, centre Point) (w attacker) {
 	const reach, samples, roughSamples = 1520, 60, 150 // The cell and its neighbours.
 	for east := -reach; east <= reach; east += gridMetres {
 		for north := -reach; north <= reach; north += gridMetres {
-			p, chance := moved(centre, float64(east), float64(north)), map[Area]float64{}
+			p := moved(centre, float64(east), float64(north))
+			chance := map[Area]float64{}
 			for range samples {
 				chance[At(jitter(r, p, usualError), Finest)] += .9 / samples
 				chance[At(jitter(r, p, rareError), Finest)] += .1 / samples
@@ -136,7 +139,8 @@ func (w attacker) finds(home Point, news map[Area]int) float64 {
 // narrows returns the fewest points that hold 90 % of where the home may be, if each cell counts at most so many times.
 func (w attacker) narrows(news map[Area]int, most int) (points []int) {
 	const unseen = 1e-5 // The chance of what no sample has shown.
-	odds, sum := make([]float64, len(w)), 0.0
+	odds := make([]float64, len(w))
+	sum := 0.0
 	for cell, times := range news {
 		for i, s := range w {
 			odds[i] += float64(min(times, most)) * math.Log(s.chance[cell]+unseen)
@@ -145,7 +149,8 @@ func (w attacker) narrows(news map[Area]int, most int) (points []int) {
 	best := slices.Max(odds)
 	for i := range odds {
 		odds[i] = math.Exp(odds[i] - best)
-		if sum += odds[i]; odds[i] > unseen {
+		sum += odds[i]
+		if odds[i] > unseen {
 			points = append(points, i)
 		}
 	}

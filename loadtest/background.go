@@ -43,13 +43,17 @@ type Background struct {
 // StartBackground connects the users and starts sending. The returned context is canceled if the load
 // fails. The caller must call End.
 func StartBackground(ctx context.Context, s *Server, p Plan) (*Background, context.Context, error) {
-	p.timeout, p.readAll = hastyTimeout, true
+	p.timeout = hastyTimeout
+	p.readAll = true
 	l, err := newDirect(s, p)
 	if err != nil {
 		return nil, nil, err
 	}
 	y := &Background{load: l}
-	l.rules.May = func() bool { y.allowed--; return y.allowed >= 0 }
+	l.rules.May = func() bool {
+		y.allowed--
+		return y.allowed >= 0
+	}
 	l.rules.Acked = func(sent int64) {
 		now := l.pool.now()
 		y.acked, y.silence, y.newest = now, max(y.silence, now-y.acked), max(y.newest, sent)
@@ -119,7 +123,10 @@ func (b *Background) Mark() error {
 // Impact returns the longest wait for one message's ack since Mark, and the number of users that the server
 // has disconnected or sent elsewhere. Unlike LongestStall, it shows a stall that affects only some users.
 func (b *Background) Impact() (slowest time.Duration, dropped uint64, err error) {
-	err = b.onLoop(func() { slowest, dropped = time.Duration(b.slowest), b.countDropped()-b.dropped })
+	err = b.onLoop(func() {
+		slowest = time.Duration(b.slowest)
+		dropped = b.countDropped() - b.dropped
+	})
 	return slowest, dropped, err
 }
 
@@ -134,7 +141,10 @@ func (b *Background) LongestStall() (longest time.Duration, err error) {
 		if time.Duration(b.pool.now()-since) > DrainTimeout {
 			return 0, fmt.Errorf("no new message was acknowledged for %v", DrainTimeout)
 		}
-		err = b.onLoop(func() { answered, longest = b.newest >= since, time.Duration(b.silence) })
+		err = b.onLoop(func() {
+			answered = b.newest >= since
+			longest = time.Duration(b.silence)
+		})
 	}
 	return longest, err
 }
@@ -145,7 +155,8 @@ func (b *Background) Drain() (err error) {
 	var owed int64
 	var faults []string
 	look := func() {
-		owed, faults = 0, nil
+		owed = 0
+		faults = nil
 		for _, c := range b.all {
 			owed += c.Checker.Outstanding()
 			faults = append(faults, c.Checker.Faults()...)

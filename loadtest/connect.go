@@ -115,12 +115,14 @@ func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, rest
 		return err
 	}
 	for _, i := range []int{1, 0} {
-		half, people := &halves[i], pop.hosts[i*pop.plan.Users:][:pop.plan.Users]
+		half := &halves[i]
+		people := pop.hosts[i*pop.plan.Users:][:pop.plan.Users]
 		if half.times == nil {
 			half.times = simclient.NewHistogram()
 		}
 		var after Usage
-		began, work := time.Now(), errgroup.Group{}
+		began := time.Now()
+		work := errgroup.Group{}
 		if half.profile != "" {
 			work.Go(func() error { return pop.server.Profile(ctx, half.profile, half.took+time.Second) })
 		}
@@ -131,7 +133,9 @@ func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, rest
 			return err
 		}
 		half.took = time.Since(began)
-		half.count, half.cpu, before = half.count+len(people), half.cpu+after.CPU-before.CPU, after
+		half.count = half.count + len(people)
+		half.cpu = half.cpu + after.CPU - before.CPU
+		before = after
 	}
 	return nil
 }
@@ -150,7 +154,8 @@ func (pop *population) idleCores(ctx context.Context) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	began, after := time.Now(), before
+	began := time.Now()
+	after := before
 	for range pop.plan.Rounds {
 		if after, err = pop.usageAfterPause(ctx); err != nil {
 			return 0, err

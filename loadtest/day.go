@@ -108,7 +108,8 @@ func newActivity(s *Server, p Plan) (*activity, error) {
 // and false.
 func (a *activity) pickUser(from []*simclient.User, fits func(*simclient.User) bool) (p *simclient.User, found bool) {
 	for range maxDraws {
-		if p = from[a.rng.IntN(len(from))]; a.pool.reconnector.isOnline(p.Host()) && (fits == nil || fits(p)) {
+		p = from[a.rng.IntN(len(from))]
+		if a.pool.reconnector.isOnline(p.Host()) && (fits == nil || fits(p)) {
 			return p, true
 		}
 	}

@@ -37,7 +37,8 @@ func part(total, i, n int) int { return total * i / n }
 
 // start launches the workers and divides the plan's user pairs or idle connections among them.
 func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*Server) (*leader, error) {
-	shares, n := make([]*assignment, len(all)), len(all)
+	shares := make([]*assignment, len(all))
+	n := len(all)
 	codec, _ := p.Codec.(simclient.Centrifuge) // Distributed runs only support Kith.
 	for i := range shares {
 		one := &assignment{Worker: i, Tokens: map[string]string{}, InFlight: p.InFlight, Size: p.Size, Hasty: p.Hasty, Warmup: p.Warmup, Duration: p.Duration, Codec: codec}
@@ -138,8 +139,10 @@ func (l *leader) drive(ctx context.Context) (*Report, error) {
 		series = append(series, p.Series)
 	}
 	l.plan.Progress.recorder().join(start, series)
-	sum, seconds := merge(parts), after.at.Sub(before.at).Seconds()
-	after.counts.Acked, after.counts.Delivered = uint64(sum.Rate*seconds+0.5), uint64(sum.DeliveryRate*seconds+0.5)
+	sum := merge(parts)
+	seconds := after.at.Sub(before.at).Seconds()
+	after.counts.Acked = uint64(sum.Rate*seconds + 0.5)
+	after.counts.Delivered = uint64(sum.DeliveryRate*seconds + 0.5)
 	after.times = &simclient.Times{Acked: sum.Acked.Histogram, Delivered: sum.Delivered.Histogram}
 	r := newReport(l.plan, before, after)
 	sum.Schedule.addTo(r)
@@ -181,9 +184,11 @@ func (l *leader) snapshotAt(ctx context.Context, what string, at time.Time) (m s
 // merge sums the workers' results. For schedule lag, it takes the maximum.
 func merge(parts []commandResult) (sum commandResult) {
 	for _, p := range parts {
-		sum.Rate, sum.DeliveryRate = sum.Rate+p.Rate, sum.DeliveryRate+p.DeliveryRate
+		sum.Rate = sum.Rate + p.Rate
+		sum.DeliveryRate = sum.DeliveryRate + p.DeliveryRate
 		sum.Acked, sum.Delivered = sum.Acked.Plus(p.Acked), sum.Delivered.Plus(p.Delivered)
-		sum.Counts, sum.Faults = sum.Counts.Plus(p.Counts), append(sum.Faults, p.Faults...)
+		sum.Counts = sum.Counts.Plus(p.Counts)
+		sum.Faults = append(sum.Faults, p.Faults...)
 		sum.Late = max(sum.Late, p.Late)
 		if s := p.Schedule; s != nil {
 			t := cmp.Or(sum.Schedule, &ScheduleReport{Kept: true})
@@ -211,7 +216,8 @@ func (l *leader) collectVerdict(ctx context.Context, r *Report) (err error) {
 	}
 	sum := merge(parts)
 	r.Count(sum.Counts)
-	if r.faults = sum.Faults; sum.Moves != nil {
+	r.faults = sum.Faults
+	if sum.Moves != nil {
 		r.addFailovers(len(l.server.nodes()), *sum.Moves)
 	}
 	if r.Versions, err = versions(ctx, l.server.reachable(ctx)[0]); err != nil {

@@ -34,7 +34,8 @@ func figure(r *Report, name string) float64 {
 }
 
 func TestProcesses_ProduceOneReport(t *testing.T) {
-	s, p := newFakeServer(codecs["protobuf"]), plan(10)
+	s := newFakeServer(codecs["protobuf"])
+	p := plan(10)
 	var published atomic.Uint64
 	s.tamper = func(_ string, _ int, frame []byte) [][]byte {
 		published.Add(1)
@@ -102,7 +103,8 @@ func TestHold_ProbesOldestToNewest(t *testing.T) {
 func TestHold_ExtrapolatesToMillion(t *testing.T) {
 	at := func(sockets int, cpu time.Duration) socketSnapshot {
 		h := socketSnapshot{sockets: sockets}
-		h.usage, h.at = Usage{RSS: 1e8 + 2000*uint64(sockets), CPU: cpu}, time.Time{}.Add(100*cpu)
+		h.usage = Usage{RSS: 1e8 + 2000*uint64(sockets), CPU: cpu}
+		h.at = time.Time{}.Add(100 * cpu)
 		return h
 	}
 	r := &Report{}
@@ -113,13 +115,15 @@ func TestHold_ExtrapolatesToMillion(t *testing.T) {
 		}
 	}
 	r = &Report{}
-	if r.addSocketCosts(at(40, 0), at(100, time.Second), at(100, 2*time.Second).snapshot, 1, 4000); figure(r, "million_memory") != 0 {
+	r.addSocketCosts(at(40, 0), at(100, time.Second), at(100, 2*time.Second).snapshot, 1, 4000)
+	if figure(r, "million_memory") != 0 {
 		t.Error("a million is computed from a hundred")
 	}
 }
 
 func TestProcesses_UseDistinctSourceAddresses(t *testing.T) {
-	s, seen := newFakeServer(codecs["protobuf"]).listen(t), map[string]bool{}
+	s := newFakeServer(codecs["protobuf"]).listen(t)
+	seen := map[string]bool{}
 	for worker := range 2 {
 		dial := sourcesOf(worker, s.Address)
 		for range sources {

@@ -111,7 +111,8 @@ func (cp *connPool) failOver(closed *userConn) {
 			node = (node + 1 + rand.N(len(r.nodes)-1)) % len(r.nodes)
 			ctx, cancel := context.WithTimeout(r.ctx, redialTimeout)
 			err := cp.enroll(ctx, r.nodes[node], &userConn{user: closed.user, node: node, joined: true})
-			if cancel(); err == nil {
+			cancel()
+			if err == nil {
 				return
 			}
 		}

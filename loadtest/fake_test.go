@@ -60,7 +60,8 @@ func (c *fakeConn) receive(b []byte) error {
 		if end < 0 {
 			return nil
 		}
-		c.in, c.upgraded = c.in[end+4:], true
+		c.in = c.in[end+4:]
+		c.upgraded = true
 		c.write([]byte("HTTP/1.1 101 Switching Protocols\r\n\r\n"))
 	}
 	for {

@@ -97,7 +97,8 @@ func (r *Report) checked() []string {
 
 // WriteJSON writes one JSON object with the fields of both the report and its Result.
 func (r *Report) WriteJSON(out io.Writer) error {
-	shared, own := r.Result(), *r
+	shared := r.Result()
+	own := *r
 	own.Record = shared.Record
 	return result.WriteJSON(out, struct {
 		Format  int            `json:"format"`

@@ -9,7 +9,8 @@ import (
 )
 
 func TestFigures_HaveUniqueNames(t *testing.T) {
-	one, bytes := new(1.0), new(uint64(1))
+	one := new(1.0)
+	bytes := new(uint64(1))
 	for _, r := range []*loadtest.Report{
 		{Rate: one, RSS: bytes, CPUPerMessage: one, CPUPerDelivery: one, CPUPerLogin: one, Fsyncs: bytes, BytesPerConnection: one, Moves: &loadtest.FailoverCounts{}},
 		{Details: &features.FilesReport{CPUPerFile: one, QuietRSS: bytes, PeakRSS: bytes}}, {Details: &features.AssistantReport{}}, {Details: &features.PushReport{}},

@@ -63,9 +63,11 @@ func CompareHistory(c *simclient.Conversation, all bool, read func(*pb.HistoryRe
 	if low == 0 {
 		return nil // There are no messages.
 	}
-	after, whole := low-1, true
+	after := low - 1
+	whole := true
 	if !all && high > readEvents && high-readEvents > after {
-		after, whole = high-readEvents, false
+		after = high - readEvents
+		whole = false
 	}
 	reading := c.Checker.NewHistoryCheck(whole)
 	for more := true; more; {

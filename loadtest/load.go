@@ -329,7 +329,10 @@ func (l *load) drive(ctx context.Context) (before, after snapshot, err error) {
 	if l.rules.Open {
 		s := l.beginSchedule(ctx)
 		defer s.stop()
-		if before, after, err = l.measure(ctx, func() { s.late.Reset(); l.population.onMeasureStart() }); err != nil {
+		if before, after, err = l.measure(ctx, func() {
+			s.late.Reset()
+			l.population.onMeasureStart()
+		}); err != nil {
 			return before, after, err
 		}
 		err = l.endSchedule(ctx, s, &after)

@@ -49,7 +49,10 @@ func newPipe(t *testing.T, s *fakeServer, messages, fragment int) *pipe {
 	rules := &simclient.Config{
 		Codec: s.codec, Run: "01234567", TextBytes: 128, InFlight: 4, Senders: 2, Signer: oracle.NewSigner(), Times: simclient.NewTimes(),
 		Now: func() int64 { return 0 }, Through: func() { w.through++ },
-		May: func() bool { w.left--; return w.left >= 0 },
+		May: func() bool {
+			w.left--
+			return w.left >= 0
+		},
 	}
 	w.pair = simclient.NewConversation(rules, 0, []string{"ann", "bob"})
 	l := &load{server: &Server{Token: func(user string) (string, error) { return user, nil }}}
@@ -58,7 +61,8 @@ func newPipe(t *testing.T, s *fakeServer, messages, fragment int) *pipe {
 	for i, p := range w.pair.Users {
 		end := &pipeConn{}
 		end.client = s.open(func(b []byte) { end.in = append(end.in, b...) })
-		w.lines[i], p.Link = end, end
+		w.lines[i] = end
+		p.Link = end
 		if err := p.Begin(); err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +89,8 @@ func (w *pipe) flow() error {
 				if n, err = p.Read(l.in[:end]); err != nil {
 					return err
 				}
-				l.in, end = l.in[n:], end-n
+				l.in = l.in[n:]
+				end = end - n
 				busy = true
 			}
 			if err := w.pair.Send(); err != nil {
@@ -284,7 +289,10 @@ func TestEcho_ForwardsMessages(t *testing.T) {
 	at := make(chan string, 1)
 	over := make(chan error, 1)
 	go func() { // Until end is closed.
-		over <- echo.Serve(func(address string) error { at <- address; return nil }, until, t.TempDir())
+		over <- echo.Serve(func(address string) error {
+			at <- address
+			return nil
+		}, until, t.TempDir())
 	}()
 	p := plan(20)
 	p.Codec = simclient.Echo{}
@@ -331,7 +339,8 @@ func TestReport_HasAllKeys(t *testing.T) {
 }
 
 func TestReport_ShowsFaultsInRed(t *testing.T) {
-	rate, times := 1.0, [4]float64{1, 2, 3, 4}
+	rate := 1.0
+	times := [4]float64{1, 2, 3, 4}
 	r := &Report{Sent: 10, Lost: 3, Rate: &rate, AckP50Ms: &times[0], AckP99Ms: &times[1], E2EP50Ms: &times[2], E2EP99Ms: &times[3]}
 	var plain, coloured strings.Builder
 	if err := errors.Join(r.WriteTable(&plain, false), r.WriteTable(&coloured, true)); err != nil {

@@ -144,7 +144,9 @@ func (c *Child) addNodes(ctx context.Context, member *Server, count int, spawn f
 		if err != nil {
 			return nil, err
 		}
-		c.grown, c.Others, names = append(c.grown, other), append(c.Others, &other.Server), append(names, name)
+		c.grown = append(c.grown, other)
+		c.Others = append(c.Others, &other.Server)
+		names = append(names, name)
 	}
 	return names, c.awaitHealthy(ctx)
 }
@@ -184,13 +186,17 @@ func (c *Child) AddGateways(ctx context.Context, gateways, connections int, shar
 		if shared && n > 1 {
 			g.settings = append(g.settings, SharedAddress(all[0].Address, c.raw)...)
 		}
-		g.TLS, g.Token, g.TokensOf = c.TLS, c.Token, c.TokensOf
+		g.TLS = c.TLS
+		g.Token = c.Token
+		g.TokensOf = c.TokensOf
 		if err := g.create(ctx, filepath.Dir(c.dir)); err != nil {
 			return nil, err
 		}
-		c.grown, all = append(c.grown, g), append(all, &g.Server)
+		c.grown = append(c.grown, g)
+		all = append(all, &g.Server)
 	}
-	if all[0].Backends = c.nodes(); gateways > 1 {
+	all[0].Backends = c.nodes()
+	if gateways > 1 {
 		all[0].Others = all[1:]
 	}
 	return all[0], nil

@@ -117,13 +117,16 @@ func (p Plan) parameters() Parameters {
 		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, Encrypted: p.Encrypted, WarmupS: p.Warmup.Seconds(),
 	}
 	if p.Connections == 0 {
-		out.InFlight, out.SizeBytes, out.DurationS = p.InFlight, p.Size, p.Duration.Seconds()
+		out.InFlight = p.InFlight
+		out.SizeBytes = p.Size
+		out.DurationS = p.Duration.Seconds()
 	}
 	if p.Kind == "sockets" {
 		out.DurationS = p.Duration.Seconds()
 	}
 	if p.Images {
-		out.SizeBytes, out.Width = 0, p.Width
+		out.SizeBytes = 0
+		out.Width = p.Width
 	}
 	return out
 }
@@ -201,7 +204,8 @@ func (p Parameters) settings() (all []result.Setting) {
 				s = result.Setting{Name: name, Value: s.Value + unit}
 			}
 		}
-		if s.Name = strings.ReplaceAll(s.Name, "_", "-"); s.Name != "load" {
+		s.Name = strings.ReplaceAll(s.Name, "_", "-")
+		if s.Name != "load" {
 			all = append(all, s)
 		}
 	}

@@ -167,7 +167,8 @@ func (cp *connPool) join(ctx context.Context, s *Server, people []*simclient.Use
 		defer timeout.Stop()
 		select {
 		case <-cp.joined:
-			joining, done = joining-1, done+1
+			joining = joining - 1
+			done = done + 1
 			shown(done)
 			return nil
 		case l := <-cp.again:
@@ -297,7 +298,8 @@ func (cp *connPool) OnOpen(c gnet.Conn) (out []byte, action gnet.Action) {
 	if cp.loop == nil {
 		cp.loop = c.EventLoop()
 	}
-	if l.failsOver = cp.failover != nil; l.failsOver {
+	l.failsOver = cp.failover != nil
+	if l.failsOver {
 		cp.failover.add(l, cp.now())
 	}
 	if cp.reconnector != nil {
@@ -329,7 +331,8 @@ func (cp *connPool) OnTraffic(c gnet.Conn) gnet.Action {
 		}
 	}
 	if !l.joined && l.user.Ready() {
-		if l.joined = true; cp.logins != nil {
+		l.joined = true
+		if cp.logins != nil {
 			simclient.Record(cp.logins, cp.now()-l.dialed)
 		}
 		cp.joined <- struct{}{} // The channel has space for all users.

@@ -54,8 +54,10 @@ func newPopulation(s *Server, p Plan, people int) (*population, error) {
 // addConversation adds a conversation between the users with the given indexes: direct for two users,
 // otherwise a group. By default all members send; change, if not nil, adjusts the configuration.
 func (pop *population) addConversation(members []int, change func(*simclient.Config)) *simclient.Conversation {
-	rules, names := *pop.rules, make([]string, len(members))
-	if rules.Senders = len(members); change != nil {
+	rules := *pop.rules
+	names := make([]string, len(members))
+	rules.Senders = len(members)
+	if change != nil {
 		change(&rules)
 	}
 	for i, n := range members {
@@ -196,7 +198,10 @@ var errNotAll = errors.New("the server is too slow or unresponsive")
 // <what>".
 func (pop *population) expect(ctx context.Context, what string, count func() int) error {
 	n := 0
-	ok, err := pop.await(ctx, returnTimeout, func() bool { n = count(); return n == 0 })
+	ok, err := pop.await(ctx, returnTimeout, func() bool {
+		n = count()
+		return n == 0
+	})
 	if err == nil && !ok {
 		return exit.Errorf(exit.Server, "%w: after %v, %d users %s", errNotAll, returnTimeout, n, what)
 	}

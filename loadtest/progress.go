@@ -45,7 +45,8 @@ func (p *Progress) Stage(what string, n int) func(done int) {
 // nil, the bar also shows throughput.
 func (p *Progress) Running(what string, d time.Duration, through *atomic.Uint64) func() {
 	p.recorder().begin(what)
-	began, before := time.Now(), uint64(0)
+	began := time.Now()
+	before := uint64(0)
 	if through != nil {
 		before = through.Load()
 	}
@@ -53,7 +54,8 @@ func (p *Progress) Running(what string, d time.Duration, through *atomic.Uint64)
 		if p == nil || time.Since(p.last) < ShowEvery/2 {
 			return
 		}
-		passed, detail := time.Since(began), ""
+		passed := time.Since(began)
+		detail := ""
 		if through != nil {
 			detail = fmt.Sprintf("%.0f messages/s", float64(through.Load()-before)/passed.Seconds())
 		}
@@ -81,7 +83,8 @@ func (p *Progress) recorder() *Recorder {
 
 // Clear erases the line, and ends the phase.
 func (p *Progress) Clear() {
-	if p.recorder().begin(""); p != nil && p.Out != nil {
+	p.recorder().begin("")
+	if p != nil && p.Out != nil {
 		fmt.Fprint(p.Out, "\r\033[K")
 	}
 }

@@ -50,7 +50,9 @@ func Record() *Recorder {
 // unresponsive server cannot block all sampling.
 func (r *Recorder) start(samplers ...func(context.Context)) {
 	ctx, stop := context.WithCancel(context.Background())
-	r.began, r.stop, r.series = time.Now(), stop, map[string]*result.Series{}
+	r.began = time.Now()
+	r.stop = stop
+	r.series = map[string]*result.Series{}
 	for _, sample := range samplers {
 		r.running.Go(func() {
 			tick := time.NewTicker(sampleEvery)
@@ -84,17 +86,21 @@ func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.server, r.local, r.scrapes = s, local, !slices.Contains(unscrapedLoads, load)
+	r.server = s
+	r.local = local
+	r.scrapes = !slices.Contains(unscrapedLoads, load)
 	r.copyNodes()
 }
 
 // copyNodes refreshes r.nodes. r.mu must be held.
 func (r *Recorder) copyNodes() {
-	if r.nodes = nil; r.server == nil {
+	r.nodes = nil
+	if r.server == nil {
 		return
 	}
 	for i, n := range r.server.processes() {
-		if r.nodes = append(r.nodes, *n); n.PID == 0 && i < len(r.local) {
+		r.nodes = append(r.nodes, *n)
+		if n.PID == 0 && i < len(r.local) {
 			r.nodes[i].PID = r.local[i]
 		}
 	}
@@ -116,7 +122,8 @@ func (r *Recorder) begin(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.copyNodes()
-	now, last := float64(time.Since(r.began).Milliseconds()+1)/1e3, len(r.phases)-1
+	now := float64(time.Since(r.began).Milliseconds()+1) / 1e3
+	last := len(r.phases) - 1
 	if last >= 0 && r.phases[last].To == 0 {
 		if r.phases[last].Name == name {
 			return
@@ -128,11 +135,13 @@ func (r *Recorder) begin(name string) {
 	} else if name == "" && last >= 0 && r.phases[last].To == now {
 		r.last = machine.TakeSnapshot()
 	}
-	if r.opened = nil; name == result.Measuring {
+	r.opened = nil
+	if name == result.Measuring {
 		r.opened = machine.TakeSnapshot()
 	}
 	if name != "" && len(r.phases) < maxPoints {
-		r.phases, r.last = append(r.phases, result.Phase{Name: name, From: now}), nil
+		r.phases = append(r.phases, result.Phase{Name: name, From: now})
+		r.last = nil
 	}
 }
 
@@ -161,7 +170,9 @@ func (r *Recorder) Finish(report *Report) {
 	if !slices.ContainsFunc(r.phases, func(p result.Phase) bool { return p.Name == result.Measuring }) {
 		r.use.Add(r.first, cmp.Or(r.last, machine.TakeSnapshot()), r.pids())
 	}
-	report.Began, report.Phases, report.Series = r.began.UTC().Truncate(time.Second), r.phases, series
+	report.Began = r.began.UTC().Truncate(time.Second)
+	report.Phases = r.phases
+	report.Series = series
 	report.around = append(summary(report.Record), r.use.Figures()...)
 	report.Warnings = append(report.Warnings, r.use.Warnings()...)
 }
@@ -177,7 +188,8 @@ func (r *Recorder) end() (all []result.Series) {
 	}
 	for _, s := range allSeries {
 		if got := r.series[s.Name]; got != nil && len(got.Points) > 0 {
-			s.Points, s.Label = slices.Clone(got.Points), s.Label+got.Label
+			s.Points = slices.Clone(got.Points)
+			s.Label = s.Label + got.Label
 			all = append(all, s)
 		}
 	}

@@ -34,7 +34,8 @@ func TestRecorder_ComputesRatesAcrossStallAndRestart(t *testing.T) {
 
 func TestRecorder_CountsMessagesPerSecond(t *testing.T) {
 	r := &Recorder{began: time.Now(), series: map[string]*result.Series{}}
-	l, seen := &load{rules: &simclient.Config{Times: simclient.NewTimes()}}, &traffic{}
+	l := &load{rules: &simclient.Config{Times: simclient.NewTimes()}}
+	seen := &traffic{}
 	for _, micros := range []int64{2000, 0, 1000} {
 		if micros > 0 {
 			simclient.Record(l.rules.Times.Lately, micros*1000)

@@ -123,7 +123,8 @@ func newReport(p Plan, before, after snapshot) *Report {
 		return r
 	}
 	rate := messages / seconds
-	r.Rate, r.deliveries = &rate, deliveries/seconds
+	r.Rate = &rate
+	r.deliveries = deliveries / seconds
 	r.AckP50Ms, r.AckP99Ms = Quantiles(after.times.Acked)
 	r.E2EP50Ms, r.E2EP99Ms = Quantiles(after.times.Delivered)
 	r.Time("ack_", "ack latency", after.times.Acked)
@@ -132,8 +133,10 @@ func newReport(p Plan, before, after snapshot) *Report {
 		return r
 	}
 	used := after.usage.CPU - before.usage.CPU
-	perMessage, perDelivery := Micros(used)/messages, Micros(used)/deliveries
-	r.CPUPerMessage, r.CPUPerDelivery = &perMessage, &perDelivery
+	perMessage := Micros(used) / messages
+	perDelivery := Micros(used) / deliveries
+	r.CPUPerMessage = &perMessage
+	r.CPUPerDelivery = &perDelivery
 	r.kernelPerMessage = Micros(after.usage.System-before.usage.System) / messages
 	if len(after.each) > 1 {
 		r.addBusiest(before.each, after.each, messages)
@@ -147,16 +150,19 @@ func newReport(p Plan, before, after snapshot) *Report {
 
 // addBusiest adds the highest usage of any one process and of any one node.
 func (r *Report) addBusiest(before, after []Usage, messages float64) {
-	process, node := 0.0, &NodeCost{}
+	process := 0.0
+	node := &NodeCost{}
 	for i, u := range after {
 		cpu := Micros(u.CPU-before[i].CPU) / messages
-		if process = max(process, cpu); u.Stored > before[i].Stored { // Only nodes store rows.
+		process = max(process, cpu)
+		if u.Stored > before[i].Stored { // Only nodes store rows.
 			node.CPU = max(node.CPU, cpu)
 			node.Written = max(node.Written, float64(u.Written-before[i].Written)/messages)
 			node.Stored = max(node.Stored, float64(u.Stored-before[i].Stored)/messages)
 		}
 	}
-	r.BusiestCPUPerMessage, r.BusiestNode = &process, node
+	r.BusiestCPUPerMessage = &process
+	r.BusiestNode = node
 }
 
 // Micros converts d to microseconds.
@@ -188,8 +194,14 @@ func (r *Report) Count(c oracle.Counts) {
 // addFailovers adds the cluster size and failover counts. If a node dropped connections, it may have
 // restarted and reset its counters, so the CPU and fsync metrics are discarded.
 func (r *Report) addFailovers(nodes int, m FailoverCounts) {
-	if r.Parameters.Nodes, r.Moves = nodes, &m; m.Ended > 0 {
-		r.CPUPerMessage, r.BusiestCPUPerMessage, r.CPUPerDelivery, r.Fsyncs, r.BusiestNode = nil, nil, nil, nil, nil
+	r.Parameters.Nodes = nodes
+	r.Moves = &m
+	if m.Ended > 0 {
+		r.CPUPerMessage = nil
+		r.BusiestCPUPerMessage = nil
+		r.CPUPerDelivery = nil
+		r.Fsyncs = nil
+		r.BusiestNode = nil
 		r.Warnings = append(r.Warnings, "A node crashed or dropped connections. Its users failed over to other nodes, and CPU per message is unavailable.")
 	}
 }

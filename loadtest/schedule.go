@@ -67,7 +67,8 @@ type ScheduleReport struct {
 
 // addTo adds the schedule metrics to r. s may be nil.
 func (s *ScheduleReport) addTo(r *Report) {
-	if r.Schedule = s; s == nil {
+	r.Schedule = s
+	if s == nil {
 		return
 	}
 	r.More.Row("open loop", result.Count("due_rate", "target per second", r.Parameters.Rate), result.Faults("unsent", uint64(s.Unsent)))
@@ -87,7 +88,8 @@ func (s *ScheduleReport) err() error {
 
 // sendTask returns a task that cycles through senders in a fixed, shuffled order.
 func (l *load) sendTask(rate float64, senders []*simclient.User) periodicTask {
-	order, n := rand.New(rand.NewPCG(1, 1)).Perm(len(senders)), 0
+	order := rand.New(rand.NewPCG(1, 1)).Perm(len(senders))
+	n := 0
 	return periodicTask{rate: rate, do: func(due int64) {
 		l.write(senders[order[n%len(order)]], due)
 		n++
@@ -188,7 +190,8 @@ func (l *load) endSchedule(ctx context.Context, s *schedule, last *snapshot) err
 	if err := l.population.awaitScheduled(ctx); err != nil {
 		return err
 	}
-	people, r := l.users(), &ScheduleReport{}
+	people := l.users()
+	r := &ScheduleReport{}
 	timeout := catchUp
 	if l.plan.Hasty {
 		timeout = time.Second

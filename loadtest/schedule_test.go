@@ -29,7 +29,9 @@ func runWithStall(t *testing.T, p Plan, d time.Duration) (*Report, error) {
 func TestOpenLoop_RevealsStall(t *testing.T) {
 	const stall = 400 * time.Millisecond
 	p := plan(2)
-	p.InFlight, p.Duration, p.Rate = 1, stall+stall/2, 1000
+	p.InFlight = 1
+	p.Duration = stall + stall/2
+	p.Rate = 1000
 	open, err := runWithStall(t, p, stall)
 	if err != nil {
 		t.Fatal(err)

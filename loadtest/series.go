@@ -62,7 +62,8 @@ func (r *Recorder) sampler(read func(context.Context, []Server, bool) metricSamp
 	var before metricSample
 	return func(ctx context.Context) {
 		r.mu.Lock()
-		nodes, scrapes := r.nodes, r.scrapes
+		nodes := r.nodes
+		scrapes := r.scrapes
 		r.mu.Unlock()
 		now := read(ctx, nodes, scrapes)
 		seconds := now.at.Sub(before.at).Seconds()
@@ -103,17 +104,20 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) metricS
 	}
 	var sum Usage
 	for _, n := range nodes {
-		if n.Internal = ""; n.PID == 0 && n.Peer == nil {
+		n.Internal = ""
+		if n.PID == 0 && n.Peer == nil {
 			return now
 		}
 		u, err := n.Usage(context.Background()) // Does not block, since Internal is empty.
 		if err != nil {
 			return now
 		}
-		sum.CPU, sum.RSS = sum.CPU+u.CPU, sum.RSS+u.RSS
+		sum.CPU = sum.CPU + u.CPU
+		sum.RSS = sum.RSS + u.RSS
 	}
 	if sum.RSS > 0 {
-		now.counters["server_cores"], now.gauges["memory"] = sum.CPU.Seconds(), float64(sum.RSS)
+		now.counters["server_cores"] = sum.CPU.Seconds()
+		now.gauges["memory"] = float64(sum.RSS)
 	}
 	return now
 }
@@ -201,7 +205,8 @@ func (r *Recorder) sampleTraffic(ctx context.Context) {
 }
 
 func (t *traffic) sample(r *Recorder, l *load) {
-	now, times := time.Now(), l.rules.Times
+	now := time.Now()
+	times := l.rules.Times
 	seconds := now.Sub(t.at).Seconds()
 	if l.over || seconds < sampleEvery.Seconds()/4 {
 		return
@@ -215,7 +220,8 @@ func (t *traffic) sample(r *Recorder, l *load) {
 		r.add("max", now, lately.Millis(100))
 		lately.Reset()
 	}
-	t.at, t.counts = now, counts
+	t.at = now
+	t.counts = counts
 }
 
 // followAlone records only throughput and latency, for use in a worker. The returned function stops
@@ -271,7 +277,10 @@ func summary(r result.Record) (all result.Figures) {
 	measured := func(from, to float64) bool {
 		return slices.ContainsFunc(r.Phases, func(p result.Phase) bool { return p.Name == result.Measuring && p.From <= from && to <= p.To })
 	}
-	sums, weights, most, fsyncsAt := map[string]float64{}, map[string]float64{}, math.Inf(-1), map[float64]float64{}
+	sums := map[string]float64{}
+	weights := map[string]float64{}
+	most := math.Inf(-1)
+	fsyncsAt := map[float64]float64{}
 	for _, s := range r.Series { // fsync_rate precedes fsync_time, which is weighted by it.
 		for i, p := range s.Points {
 			if i == 0 || !measured(s.Points[i-1][0], p[0]) {
@@ -286,7 +295,8 @@ func summary(r result.Record) (all result.Figures) {
 			case "calls_waiting":
 				most = max(most, p[1])
 			}
-			sums[s.Name], weights[s.Name] = sums[s.Name]+p[1]*weight, weights[s.Name]+weight
+			sums[s.Name] = sums[s.Name] + p[1]*weight
+			weights[s.Name] = weights[s.Name] + weight
 		}
 	}
 	mean := func(name, label string, unit result.Unit) result.Figure {

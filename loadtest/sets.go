@@ -38,7 +38,8 @@ func UnusedBucket(dir string) (settings []string, err error) {
 // Split grows the server's cluster to the given number of replica sets, each as large as the cluster is now.
 // It calls spawn with the join settings of each new node, and waits until all sets are healthy.
 func (c *Child) Split(ctx context.Context, sets int, spawn func(settings ...string) (*Child, error)) error {
-	size, members := len(c.nodes()), map[uint16]*Server{0: &c.Server}
+	size := len(c.nodes())
+	members := map[uint16]*Server{0: &c.Server}
 	for _, shards := range PlanSplits(sets) {
 		member := members[shards.First]
 		names, err := c.addNodes(ctx, member, size, spawn)

@@ -49,7 +49,8 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 	if p.Rate > 0 && p.Rate < len(all) {
 		return nil, exit.Errorf(exit.Usage, "--rate must be at least 1 for each of the %d processes", len(all))
 	}
-	p.Size, p.InFlight = oracle.MinTextBytes, probeInFlight
+	p.Size = oracle.MinTextBytes
+	p.InFlight = probeInFlight
 	defer p.Progress.Clear()
 	if s.Restart != nil && s.Others == nil {
 		if err := all.registerUsers(ctx, s, p); err != nil {
@@ -90,8 +91,11 @@ func (l *leader) exchange(ctx context.Context, idle *Report) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Parameters, r.BytesPerConnection, r.CPUPerLogin = idle.Parameters, idle.BytesPerConnection, idle.CPUPerLogin
-	r.More, r.Warnings = append(idle.More, r.More...), append(idle.Warnings, r.Warnings...)
+	r.Parameters = idle.Parameters
+	r.BytesPerConnection = idle.BytesPerConnection
+	r.CPUPerLogin = idle.CPUPerLogin
+	r.More = append(idle.More, r.More...)
+	r.Warnings = append(idle.Warnings, r.Warnings...)
 	return r, nil
 }
 
@@ -102,7 +106,8 @@ func (all Processes) registerUsers(ctx context.Context, s *Server, p Plan) error
 		return err
 	}
 	_, err = c.connect(ctx, "creating users", 0, math.MaxInt)
-	if c.Close(); err != nil {
+	c.Close()
+	if err != nil {
 		return err
 	}
 	return s.Restart(ctx)
@@ -230,7 +235,8 @@ func (r *Report) addSocketCosts(few, all socketSnapshot, later snapshot, nodes i
 	more, lacking := float64(all.sockets-few.sockets), float64(million-all.sockets)
 	each := (float64(all.usage.RSS) - float64(few.usage.RSS)) / more
 	login := Micros(all.usage.CPU-few.usage.CPU) / more
-	r.BytesPerConnection, r.CPUPerLogin = &each, &login
+	r.BytesPerConnection = &each
+	r.CPUPerLogin = &login
 	cores := (later.usage.CPU - all.usage.CPU).Seconds() / later.at.Sub(all.at).Seconds()
 	r.More.Row("per idle socket", result.Cost("kernel_memory_per_connection", "kernel memory", kernel, result.Bytes).AsHeadline("kernel memory per socket"))
 	r.More.Row("all idle sockets", result.Cost("silent_cpu", "server CPU", cores, result.Cores))

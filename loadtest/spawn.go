@@ -139,8 +139,11 @@ func (c *Child) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.process, c.input, c.PID = started.process, started.input, started.PID
-	if c.URL, c.HTTP = ready.WebSocket, ready.HTTP; !c.gateway { // Server.request needs an operator socket.
+	c.process = started.process
+	c.input = started.input
+	c.PID = started.PID
+	c.URL, c.HTTP = ready.WebSocket, ready.HTTP
+	if !c.gateway { // Server.request needs an operator socket.
 		c.Internal = ready.Internal
 	}
 	at := ready.WebSocket
@@ -175,7 +178,8 @@ func (c *Child) reach(where, data string) error {
 	if err != nil {
 		return fmt.Errorf("parse the server's URL: %w", err)
 	}
-	if c.Address = at.Host; c.gateway {
+	c.Address = at.Host
+	if c.gateway {
 		return nil
 	}
 	c.TokensOf = func(tenant string) (func(string) (string, error), error) { return tokensOf(tenant, data, c.settings) }

@@ -34,8 +34,12 @@ func Storm(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	var writers, bystanders []*simclient.User
 	next := p.Users
 	for members := range slices.Chunk(span(0, p.Users), stormGroup) {
-		group := c.addConversation(append([]int{next}, members...), func(r *simclient.Config) { r.Senders, r.Times = 1, nil })
-		writers, next = append(writers, group.Users[0]), next+1
+		group := c.addConversation(append([]int{next}, members...), func(r *simclient.Config) {
+			r.Senders = 1
+			r.Times = nil
+		})
+		writers = append(writers, group.Users[0])
+		next = next + 1
 	}
 	for ; next < len(c.hosts); next += 2 {
 		bystanders = append(bystanders, c.addConversation(span(next, next+2), nil).Users...)

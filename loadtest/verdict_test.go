@@ -24,8 +24,10 @@ func TestEvaluate_SetsExitCodeAndDropsInvalidFigures(t *testing.T) {
 		}
 		return s.listen(t)
 	}
-	refusing, gone := newFakeServer(codecs["protobuf"]), at(-1, nil)
-	refusing.refuse, gone.Address = true, "127.0.0.1:1"
+	refusing := newFakeServer(codecs["protobuf"])
+	gone := at(-1, nil)
+	refusing.refuse = true
+	gone.Address = "127.0.0.1:1"
 	for _, c := range []struct {
 		server    *Server
 		objective string
@@ -63,7 +65,8 @@ func TestEvaluate_SetsExitCodeAndDropsInvalidFigures(t *testing.T) {
 }
 
 func TestEvaluate_DoesNotBlameServerForLoadGenerator(t *testing.T) {
-	p99, late := 100.0, &ScheduleReport{LateP99Ms: 90}
+	p99 := 100.0
+	late := &ScheduleReport{LateP99Ms: 90}
 	if _, err := Evaluate(t.Context(), &Report{E2EP99Ms: &p99, Schedule: late}, exit.Errorf(exit.Missed, "slow"), nil); exit.Of(err) != exit.Process {
 		t.Errorf("a load that was late: %v (code %d)", err, exit.Of(err))
 	}

@@ -107,8 +107,12 @@ func (w *worker) execute(ctx context.Context, o command) (done commandResult, er
 	case o.Settle:
 		r := &Report{}
 		err = w.settle(ctx, r)
-		done.Counts, done.Faults, done.Moves = r.counts(), r.faults, r.Moves
-		done.Counts.Acked, done.Counts.Delivered, done.Counts.Unknown = r.Acked, r.Delivered, r.unknown
+		done.Counts = r.counts()
+		done.Faults = r.faults
+		done.Moves = r.Moves
+		done.Counts.Acked = r.Acked
+		done.Counts.Delivered = r.Delivered
+		done.Counts.Unknown = r.unknown
 		return done, err
 	case o.Read:
 		return done, w.readBack(ctx)
@@ -161,7 +165,8 @@ func (w *worker) createIdleUsers(users int) {
 		for _, p := range pair.Users {
 			p.Script = []simclient.Step{w.connect(), openDirect}
 		}
-		w.all, w.waiting = append(w.all, pair), append(w.waiting, pair.Users...)
+		w.all = append(w.all, pair)
+		w.waiting = append(w.waiting, pair.Users...)
 		i++
 	}
 }

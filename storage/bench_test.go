@@ -91,7 +91,8 @@ func cpu(b *testing.B) time.Duration {
 func BenchmarkCommit(b *testing.B) {
 	for _, size := range []int{1, 10, 50, 200} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
-			d, m := openBench(b), newMessages()
+			d := openBench(b)
+			m := newMessages()
 			group := make([]kv.Write, size)
 			b.ReportAllocs()
 			began := cpu(b)
@@ -112,7 +113,8 @@ func BenchmarkCommit(b *testing.B) {
 // loaded returns a store with a million messages.
 func loaded(b *testing.B) (*DB, *messageGenerator) {
 	b.Helper()
-	d, m := openBench(b), newMessages()
+	d := openBench(b)
+	m := newMessages()
 	for range 1000 {
 		if err := d.Commit(m.group(1000)); err != nil {
 			b.Fatal(err)
@@ -136,7 +138,8 @@ func (d *DB) settled() {
 // compactions write a byte.
 func BenchmarkFill(b *testing.B) {
 	const parts, size = 4, 1000
-	d, m := openBench(b), newMessages()
+	d := openBench(b)
+	m := newMessages()
 	groups := max(1, b.N/parts/size)
 	n := float64(groups * size)
 	start := cpu(b)
@@ -182,7 +185,8 @@ func BenchmarkLevels(b *testing.B) {
 		p := d.db.Metrics().Total()
 		now := p.TableBytesFlushed + p.TableBytesCompacted
 		b.ReportMetric(float64(now-written)/float64(p.TableBytesFlushed-flushed), fmt.Sprintf("written/byte-%d", n))
-		flushed, written = p.TableBytesFlushed, now
+		flushed = p.TableBytesFlushed
+		written = now
 	}
 	b.ReportMetric(0, "ns/op")
 	if err := d.Close(); err != nil {

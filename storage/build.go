@@ -31,7 +31,10 @@ func (d *DB) BuildCheckpoint(ctx context.Context, dir, scratch string, requireSp
 	var group []kv.Write
 	size := 0
 	commit := func() error {
-		defer func() { group, size = group[:0], 0 }()
+		defer func() {
+			group = group[:0]
+			size = 0
+		}()
 		if err := cmp.Or(ctx.Err(), requireSpace(built.cfg.reserveBytes())); err != nil {
 			return err
 		}
@@ -39,7 +42,8 @@ func (d *DB) BuildCheckpoint(ctx context.Context, dir, scratch string, requireSp
 	}
 	err = fill(func(w kv.Write) error {
 		group = append(group, kv.Write{Key: bytes.Clone(w.Key), Val: append([]byte{}, w.Val...)})
-		if size += len(w.Key) + len(w.Val); size < groupBytes {
+		size += len(w.Key) + len(w.Val)
+		if size < groupBytes {
 			return nil
 		}
 		return commit()

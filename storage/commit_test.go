@@ -94,7 +94,8 @@ func check(t *testing.T, r kv.Reader, want model, rng *rand.Rand) {
 	bounds := []string{"", "k10", "k25", "k25x", "k99"}
 	for range 4 {
 		lower, upper := bounds[rng.IntN(len(bounds))], bounds[rng.IntN(len(bounds))]
-		reverse, limit := rng.IntN(2) == 0, 1+rng.IntN(70)
+		reverse := rng.IntN(2) == 0
+		limit := 1 + rng.IntN(70)
 		var got []string
 		err := r.Scan([]byte(lower), nilIfEmpty(upper), reverse, func(key, val []byte) bool {
 			got = append(got, string(key)+"="+string(val))
@@ -104,7 +105,8 @@ func check(t *testing.T, r kv.Reader, want model, rng *rand.Rand) {
 			t.Fatal(err)
 		}
 		rows := want.scan(lower, upper, reverse)
-		if rows = rows[:min(limit, len(rows))]; !slices.Equal(got, rows) {
+		rows = rows[:min(limit, len(rows))]
+		if !slices.Equal(got, rows) {
 			t.Fatalf("Scan(%q, %q, %v) = %q, want %q", lower, upper, reverse, got, rows)
 		}
 	}

@@ -110,7 +110,8 @@ func TestReadOnly_OpensOnReadOnlyDisk(t *testing.T) {
 }
 
 func TestCopy_HasSameRowsAndNewIncarnation(t *testing.T) {
-	from, to := filepath.Join(t.TempDir(), "db"), filepath.Join(t.TempDir(), "deep", "copy")
+	from := filepath.Join(t.TempDir(), "db")
+	to := filepath.Join(t.TempDir(), "deep", "copy")
 	d := mustOpen(t, onDisk(from))
 	mustCommit(t, d, row("a", "1"))
 	if _, err := Copy(encryptedAt(from), encryptedAt(to), nil); !errors.Is(err, ErrInUse) {

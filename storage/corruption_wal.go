@@ -143,7 +143,8 @@ func endOfRecords(f vfs.File, log uint32) (end int64, header int, err error) {
 			}
 			header = c.header
 			at += c.size
-			if open = !c.ends; !open {
+			open = !c.ends
+			if !open {
 				end = start + int64(at)
 			}
 		}

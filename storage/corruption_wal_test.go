@@ -50,7 +50,8 @@ func newestLog(t *testing.T, fs vfs.FS) (path string, number uint32) {
 	for _, name := range names {
 		stem, isLog := strings.CutSuffix(name, ".log")
 		if n, err := strconv.ParseUint(stem, 10, 32); isLog && err == nil && uint32(n) >= number {
-			path, number = "db/"+name, uint32(n)
+			path = "db/" + name
+			number = uint32(n)
 		}
 	}
 	return path, number
@@ -114,7 +115,8 @@ func TestWAL_ForgedRecordInTornLogIsNotDamage(t *testing.T) {
 					t.Fatalf("a message of %d after %d bytes, %s: %v", message, 300+first, what, err)
 				}
 			}
-			from, to := len(before)/sector, len(after)/sector
+			from := len(before) / sector
+			to := len(after) / sector
 			check("whole", func(int) bool { return true })
 			for _, n := range []int{from, from + 1, 31, 32, 63, 64, 65, 128, 129, rng.IntN(to + 1)} {
 				check(fmt.Sprintf("sector %d is lost", n), func(s int) bool { return s != n })
@@ -284,7 +286,8 @@ func TestWAL_RefusesLostTail(t *testing.T) {
 		} else if err := disk.Remove(path); err != nil {
 			t.Fatal(err)
 		}
-		before, cfg := fileContents(t, disk), small(disk)
+		before := fileContents(t, disk)
+		cfg := small(disk)
 		if _, err := Open(cfg); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "--salvage") {
 			t.Fatalf("%s: Open = %v, want ErrDamaged with advice", name, err)
 		}
@@ -294,7 +297,8 @@ func TestWAL_RefusesLostTail(t *testing.T) {
 		if got := survivors(t, salvaged); reported != path || got == 0 || got >= groups {
 			t.Errorf("%s: a salvage reports %q and has %d groups, want %s and fewer than %d", name, reported, got, path, groups)
 		}
-		if mustClose(t, salvaged); !maps.Equal(before, fileContents(t, disk)) {
+		mustClose(t, salvaged)
+		if !maps.Equal(before, fileContents(t, disk)) {
 			t.Errorf("%s: the store was changed", name)
 		}
 	}

@@ -30,14 +30,16 @@ func TestEncryption_KeyProblemIsNotDamageAndChangesNothing(t *testing.T) {
 			disk := vfs.NewMem()
 			d := mustOpen(t, withKeys(disk, c.written))
 			fill(t, d)
-			if mustClose(t, d); c.written == dropped {
+			mustClose(t, d)
+			if c.written == dropped {
 				must(t, dropped.Rotate())
 				wantGroups(t, withKeys(disk, dropped), filledGroups)
 				must(t, dropped.DropOldKeys())
 			}
 			write(t, disk, "db/"+reserveFile, nil)
 			disk.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: 1, TotalBytes: 1 << 30}) // Open would delete the reserve.
-			before, cfg := fileContents(t, disk), withKeys(disk, c.opened)
+			before := fileContents(t, disk)
+			cfg := withKeys(disk, c.opened)
 			check := func(_ any, err error) {
 				t.Helper()
 				if !errors.Is(err, c.want) || errors.Is(err, ErrDamaged) {
@@ -66,7 +68,8 @@ func TestEncryption_DamagedHeaderIsDamage(t *testing.T) {
 		if len(content) <= cryptfs.HeaderBytes {
 			continue
 		}
-		disk, damaged := whole.CrashClone(vfs.CrashCloneCfg{}), []byte(content)
+		disk := whole.CrashClone(vfs.CrashCloneCfg{})
+		damaged := []byte(content)
 		damaged[5] ^= 1 // In the key ID.
 		write(t, disk, "db/"+name, damaged)
 		got, err := readBroken(t, disk)
@@ -87,7 +90,8 @@ func TestEncryption_DamagedHeaderIsDamage(t *testing.T) {
 
 func TestSalvage_DamagedHeaderLosesOnlyItsFile(t *testing.T) {
 	for pattern, lostGroups := range map[string]int{"*.sst": 10, "*.log": 5, "OPTIONS-*": 0} {
-		from, to := encryptedAt(t.TempDir()), encryptedAt(filepath.Join(t.TempDir(), "saved"))
+		from := encryptedAt(t.TempDir())
+		to := encryptedAt(filepath.Join(t.TempDir(), "saved"))
 		d := mustOpen(t, onDisk(from.Dir))
 		fill(t, d)
 		mustClose(t, d)

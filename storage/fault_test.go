@@ -131,7 +131,10 @@ func TestFault_FailingDiskExitsWithoutLoss(t *testing.T) {
 		return
 	}
 	dir := filepath.Join(t.TempDir(), "db")
-	acked, refused, ended, whole := 0, 0, 0, 0
+	acked := 0
+	refused := 0
+	ended := 0
+	whole := 0
 	for n := 1; whole == 0; n += 1 + n/rounds(4, 10) {
 		child := exec.Command(os.Args[0], "-test.run=^TestFault_FailingDiskExitsWithoutLoss$")
 		child.Env = append(os.Environ(), "KITH_STORAGE_FAIL_DIR="+dir,
@@ -266,7 +269,8 @@ func TestLow_TracksFreeSpace(t *testing.T) {
 	mustClose(t, d)
 	d = mustOpen(t, small(fs))
 	fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: 1, TotalBytes: 1 << 30})
-	if d.measureDisk(); d.Low() {
+	d.measureDisk()
+	if d.Low() {
 		t.Error("Low without a minimum")
 	}
 	mustClose(t, d)

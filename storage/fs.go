@@ -200,8 +200,10 @@ func (f *trackingFS) write() error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
 	f.mu.Lock()
-	id, exists := f.id, f.exists
-	id.files, f.dirty = slices.Clone(id.files), false
+	id := f.id
+	exists := f.exists
+	id.files = slices.Clone(id.files)
+	f.dirty = false
 	f.mu.Unlock()
 	if !exists {
 		return nil

@@ -59,8 +59,11 @@ func TestBufferedTable_FlushesToFile(t *testing.T) {
 	for name, end := range map[string]func(vfs.File) error{
 		"Sync":     vfs.File.Sync,
 		"SyncData": vfs.File.SyncData,
-		"SyncTo":   func(f vfs.File) error { _, err := f.SyncTo(int64(len(want))); return err },
-		"Close":    vfs.File.Close,
+		"SyncTo": func(f vfs.File) error {
+			_, err := f.SyncTo(int64(len(want)))
+			return err
+		},
+		"Close": vfs.File.Close,
 	} {
 		mem := vfs.NewMem()
 		raw, err := mem.Create("table", vfs.WriteCategoryUnspecified)

@@ -203,7 +203,8 @@ func (dir *directory) inspect(cfg *Config, disk vfs.FS) error {
 		}
 		return remove(disk, disk.PathJoin(cfg.Dir, creationMarker))
 	}
-	dir.fresh, dir.found = true, identity{format: FormatVersion, secret: cfg.secret}
+	dir.fresh = true
+	dir.found = identity{format: FormatVersion, secret: cfg.secret}
 	return beginCreation(cfg, disk)
 }
 
@@ -411,7 +412,8 @@ func identityBody(b []byte) ([]byte, error) {
 	if cut < 0 || string(b[cut:]) != fmt.Sprintf("crc32c %08x\n", crc32.Checksum(b[:cut], castagnoli)) {
 		return nil, fmt.Errorf("%w: the %s file has a checksum mismatch", ErrDamaged, identityFile)
 	}
-	in, format := bytes.NewBuffer(b[:cut]), uint64(0)
+	in := bytes.NewBuffer(b[:cut])
+	format := uint64(0)
 	if _, err := fmt.Fscanf(in, "kith store\nformat %d\n", &format); err != nil {
 		return nil, fmt.Errorf("%w: cannot parse the %s file: %w", ErrDamaged, identityFile, err)
 	}

@@ -210,13 +210,16 @@ func (d *DB) fsyncTimes(own *pebble.Metrics) []prometheus.Histogram {
 
 // fsyncs merges Pebble's unnamed fsync histograms into one metric, converting nanoseconds to seconds.
 func fsyncs(all ...prometheus.Histogram) prometheus.Metric {
-	count, sum, buckets := uint64(0), 0.0, map[float64]uint64{}
+	count := uint64(0)
+	sum := 0.0
+	buckets := map[float64]uint64{}
 	for _, h := range all {
 		var m dto.Metric
 		if err := h.Write(&m); err != nil {
 			return prometheus.NewInvalidMetric(fsyncDesc, err)
 		}
-		count, sum = count+m.GetHistogram().GetSampleCount(), sum+m.GetHistogram().GetSampleSum()
+		count = count + m.GetHistogram().GetSampleCount()
+		sum = sum + m.GetHistogram().GetSampleSum()
 		for _, b := range m.GetHistogram().GetBucket() {
 			buckets[b.GetUpperBound()/float64(time.Second)] += b.GetCumulativeCount()
 		}

@@ -222,7 +222,8 @@ func TestIncarnation_DiffersInCheckpoint(t *testing.T) {
 		t.Error("a checkpoint over another one: no error")
 	}
 	cfg := small(fs)
-	cfg.Dir, cfg.Random = "copy", strings.NewReader("another incarnation")
+	cfg.Dir = "copy"
+	cfg.Random = strings.NewReader("another incarnation")
 	c := mustOpen(t, cfg)
 	if got, want := dump(t, c), "a=1 "; got != want {
 		t.Errorf("rows of the copy = %q, want %q", got, want)

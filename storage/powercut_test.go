@@ -35,7 +35,8 @@ func (o *outage) MaybeError(op errorfs.Op) error {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.left--; o.left == 0 {
+	o.left--
+	if o.left == 0 {
 		o.sure = o.acked.Load()
 		o.after = o.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 35 * o.rng.IntN(4), RNG: o.rng})
 	}
@@ -51,7 +52,8 @@ func TestOpen_SucceedsAfterEveryPowerCut(t *testing.T) {
 	}
 	for seed := range uint64(rounds(25, 1000)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		disk, groups := vfs.NewCrashableMem(), int64(0)
+		disk := vfs.NewCrashableMem()
+		groups := int64(0)
 		keys := testKeys
 		if seed%5 == 0 {
 			keys = nil
@@ -86,7 +88,8 @@ func TestOpen_SucceedsAfterEveryPowerCut(t *testing.T) {
 			recorders.Wait()
 			mustClose(t, d)
 			if o.after != nil {
-				disk, groups = o.after, o.sure
+				disk = o.after
+				groups = o.sure
 			}
 			if groups > 0 {
 				look := small(disk.CrashClone(vfs.CrashCloneCfg{}))

@@ -193,8 +193,10 @@ func chunkBounds(tables []pebble.SSTableInfo, limit uint64) (bounds [][]byte) {
 	size := uint64(0)
 	for i, t := range tables {
 		end := append(bytes.Clone(t.Largest.UserKey), 0)
-		if size += t.Size; (size >= limit || i == len(tables)-1) && !bytes.Equal(end, bounds[len(bounds)-1]) {
-			bounds, size = append(bounds, end), 0
+		size += t.Size
+		if (size >= limit || i == len(tables)-1) && !bytes.Equal(end, bounds[len(bounds)-1]) {
+			bounds = append(bounds, end)
+			size = 0
 		}
 	}
 	return bounds

@@ -137,12 +137,14 @@ func TestPurge_LosesNoCommit(t *testing.T) {
 	var cuts atomic.Int64
 	for seed := range uint64(rounds(6, 40)) {
 		all.Go(func() {
-			disk, rng := vfs.NewCrashableMem(), rand.New(rand.NewPCG(seed, 2))
+			disk := vfs.NewCrashableMem()
+			rng := rand.New(rand.NewPCG(seed, 2))
 			o := &outage{disk: disk, rng: rng}
 			cfg := small(errorfs.Wrap(disk, o))
 			cfg.Logger = slog.New(slog.DiscardHandler)
 			d := mustOpen(t, cfg)
-			purged, groups := make(chan error, 1), 0
+			purged := make(chan error, 1)
+			groups := 0
 			go func() { purged <- d.Purge(t.Context()) }()
 			for armed := false; len(purged) == 0; time.Sleep(5 * time.Millisecond) {
 				mustCommit(t, d, numbered(groups)...)
@@ -150,7 +152,8 @@ func TestPurge_LosesNoCommit(t *testing.T) {
 				o.acked.Store(int64(groups))
 				if !armed && d.db.Metrics().Compact.Count > 0 {
 					o.mu.Lock()
-					o.left, armed = 1+rng.IntN(40), true
+					o.left = 1 + rng.IntN(40)
+					armed = true
 					o.mu.Unlock()
 				}
 			}
@@ -169,7 +172,8 @@ func TestPurge_LosesNoCommit(t *testing.T) {
 			mustClose(t, d)
 		})
 	}
-	if all.Wait(); cuts.Load() == 0 {
+	all.Wait()
+	if cuts.Load() == 0 {
 		t.Error("the power has never failed")
 	}
 }
@@ -178,7 +182,8 @@ func TestPurge_ChunksCoverAllTables(t *testing.T) {
 	var tables []pebble.SSTableInfo
 	for _, last := range []string{"e", "a", "c", "b", "e", "d"} {
 		var one pebble.SSTableInfo
-		one.Size, one.Largest.UserKey = 10, []byte(last)
+		one.Size = 10
+		one.Largest.UserKey = []byte(last)
 		tables = append(tables, one)
 	}
 	if got, want := fmt.Sprintf("%q", chunkBounds(slices.Clone(tables), 20)), `["" "b\x00" "d\x00" "e\x00"]`; got != want {
@@ -254,12 +259,14 @@ func TestPurge_NearlyFullDisk(t *testing.T) {
 					o.TargetFileSizes[i] = c.tableBytes
 				}
 			}
-			d, random := mustOpen(t, cfg), rand.NewChaCha8([32]byte{})
+			d := mustOpen(t, cfg)
+			random := rand.NewChaCha8([32]byte{})
 			var writes, deletions []kv.Write
 			for i := range rows {
 				w := kv.Write{Key: fmt.Appendf(nil, "%04d", i), Val: make([]byte, rowBytes)}
 				_, _ = random.Read(w.Val) // It never fails.
-				if writes = append(writes, w); i%3 == 0 {
+				writes = append(writes, w)
+				if i%3 == 0 {
 					deletions = append(deletions, row(string(w.Key), "revoked"))
 				}
 			}

@@ -78,7 +78,8 @@ func (d *DB) rewriteOptions() error {
 		if !ok {
 			continue
 		}
-		path, temp := disk.PathJoin(d.cfg.Dir, name), disk.PathJoin(d.cfg.Dir, "temporary."+number+".dbtmp")
+		path := disk.PathJoin(d.cfg.Dir, name)
+		temp := disk.PathJoin(d.cfg.Dir, "temporary."+number+".dbtmp")
 		err := vfs.Copy(disk, path, temp)
 		if err == nil {
 			err = disk.Rename(temp, path)
@@ -145,7 +146,8 @@ func readFileKey(disk vfs.FS, path string) (fileKey, error) {
 	default:
 		f.key, err = encrypted.KeyID(path)
 	}
-	if f.damaged = errors.Is(err, cryptfs.ErrDamagedHeader); f.damaged || errors.Is(err, io.EOF) {
+	f.damaged = errors.Is(err, cryptfs.ErrDamagedHeader)
+	if f.damaged || errors.Is(err, io.EOF) {
 		return f, nil
 	}
 	return f, err

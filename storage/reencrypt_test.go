@@ -27,7 +27,8 @@ const filledGroups = 35
 func fill(t *testing.T, d *DB) {
 	t.Helper()
 	for i := range filledGroups {
-		if mustCommit(t, d, numbered(i)...); i%10 == 9 {
+		mustCommit(t, d, numbered(i)...)
+		if i%10 == 9 {
 			compactEverything(t, d)
 		}
 	}
@@ -52,7 +53,8 @@ func wantOnlyKey(t *testing.T, bytesByKey func() (map[keyring.ID]int64, error), 
 
 func TestReencrypt_RunsBesideCommitsAndPurge(t *testing.T) {
 	t.Parallel()
-	disk, keys := vfs.NewCrashableMem(), keyring.InMemory()
+	disk := vfs.NewCrashableMem()
+	keys := keyring.InMemory()
 	d := mustOpen(t, withKeys(disk, keys))
 	defer mustClose(t, d)
 	fill(t, d)
@@ -75,7 +77,8 @@ func TestReencrypt_RunsBesideCommitsAndPurge(t *testing.T) {
 // An empty WAL needs no key yet, but its header commits it to one.
 func TestReencrypt_ReplacesEmptyWAL(t *testing.T) {
 	t.Parallel()
-	disk, keys := vfs.NewCrashableMem(), keyring.InMemory()
+	disk := vfs.NewCrashableMem()
+	keys := keyring.InMemory()
 	d := mustOpen(t, withKeys(disk, keys))
 	defer mustClose(t, d)
 	must(t, errors.Join(keys.Rotate(), d.Reencrypt(t.Context()), keys.DropOldKeys()))
@@ -88,7 +91,9 @@ func TestReencrypt_ResumesAfterEveryPowerCut(t *testing.T) {
 		t.Skip("slow")
 	}
 	t.Parallel()
-	disk, keys, rng := vfs.NewCrashableMem(), keyring.InMemory(), rand.New(rand.NewPCG(1, 2))
+	disk := vfs.NewCrashableMem()
+	keys := keyring.InMemory()
+	rng := rand.New(rand.NewPCG(1, 2))
 	var mu sync.Mutex // guards cuts and rng
 	var cuts []*vfs.MemFS
 	cutting := &errorfs.Toggle{Injector: everySync{func() {
@@ -140,12 +145,14 @@ func TestReencrypt_CanBeCanceledWhilePurgeRuns(t *testing.T) {
 // Discard interrupts Reencrypt, but keeps the files of a Scratch that has no rows.
 func TestReencrypt_ContinuesAfterDiscard(t *testing.T) {
 	t.Parallel()
-	disk, keys := vfs.NewMem(), keyring.InMemory()
+	disk := vfs.NewMem()
+	keys := keyring.InMemory()
 	d := mustOpen(t, withKeys(disk, keys))
 	defer mustClose(t, d)
 	s, err := OpenScratch(Config{FS: disk, Dir: "index"}, d)
 	must(t, errors.Join(err, keys.Rotate()))
-	index, done := s.db, make(chan error, 1)
+	index := s.db
+	done := make(chan error, 1)
 	view := index.View() // Blocks the purge.
 	go func() { done <- s.Reencrypt(t.Context()) }()
 	must(t, d.await(t.Context(), func() (bool, error) { return index.purging.Load(), nil }))

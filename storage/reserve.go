@@ -21,9 +21,11 @@ func (c *Config) openingBytes() uint64 { return uint64(2 * c.MemTableBytes) }
 
 // updateReserve creates or deletes the reserve, depending on the free space.
 func (d *DB) updateReserve() {
-	disk, path := d.cfg.disk(), d.cfg.disk().PathJoin(d.cfg.Dir, reserveFile)
+	disk := d.cfg.disk()
+	path := d.cfg.disk().PathJoin(d.cfg.Dir, reserveFile)
 	_, err := disk.Stat(path)
-	free, there := d.freeBytes.Load(), err == nil
+	free := d.freeBytes.Load()
+	there := err == nil
 	switch {
 	case d.cfg.ReadOnly || free == 0 && !there: // free is 0 if it is unknown.
 	case there && free < d.cfg.openingBytes():

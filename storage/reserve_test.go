@@ -119,7 +119,8 @@ func TestReserve_AllowsReadsAndDeletesOnFullDisk(t *testing.T) {
 	if err == nil {
 		err = table.Sync()
 	}
-	if d.backgroundError(err); !errors.Is(err, ErrFull) || d.pacer.until.Load() == 0 { // ErrFull is not a fault.
+	d.backgroundError(err)
+	if !errors.Is(err, ErrFull) || d.pacer.until.Load() == 0 { // ErrFull is not a fault.
 		t.Errorf("a compaction on a full disk: %v, want ErrFull; the next one may begin at %d", err, d.pacer.until.Load())
 	}
 	disk.fill(1 << 20)
@@ -157,7 +158,8 @@ func TestReserve_IsNotRecreatedImmediately(t *testing.T) {
 	d.measureDisk()
 	d.updateReserve()
 	mustCommit(t, d, goneRange("a", "b"))
-	if d.measureDisk(); d.freeBytes.Load() < d.cfg.openingBytes() {
+	d.measureDisk()
+	if d.freeBytes.Load() < d.cfg.openingBytes() {
 		t.Errorf("%d bytes are free, want what was kept back", d.freeBytes.Load())
 	}
 	mustClose(t, d)

@@ -47,7 +47,10 @@ func Salvage(from, to Location, older bool, lost func(Gap), bad func(file string
 		defer func() { err = errors.Join(err, made.Close()) }()
 		var gaps []Gap
 		view := source.View()
-		err = made.copyRows(SkipDamaged(view, func(l Gap) { gaps = append(gaps, l); lost(l) }), Gap{}, &done, progress)
+		err = made.copyRows(SkipDamaged(view, func(l Gap) {
+			gaps = append(gaps, l)
+			lost(l)
+		}), Gap{}, &done, progress)
 		if err = errors.Join(err, view.Close(), source.Close()); err != nil || !older {
 			return err
 		}
@@ -91,14 +94,16 @@ func (d *DB) copyRows(rows kv.Reader, between Gap, done *SalvageProgress, progre
 		err = d.Commit(group)
 		done.Rows += int64(len(group))
 		done.Bytes += int64(size)
-		group, size = group[:0], 0
+		group = group[:0]
+		size = 0
 		if progress != nil {
 			progress(*done)
 		}
 	}
 	scanErr := rows.Scan(between.After, between.Before, false, func(key, val []byte) bool {
 		group = append(group, kv.Write{Key: bytes.Clone(key), Val: append([]byte{}, val...)})
-		if size += len(key) + len(val); size >= groupBytes {
+		size += len(key) + len(val)
+		if size >= groupBytes {
 			commit()
 		}
 		return err == nil

@@ -123,7 +123,9 @@ func (a *skipReader) skip(from []byte, reverse bool) (next []byte, err error) {
 		}
 		return a.seek(at.FillBytes(make([]byte, keyBytes)), reverse)
 	}
-	far, near, readable := big.NewInt(1), new(big.Int), false
+	far := big.NewInt(1)
+	near := new(big.Int)
+	readable := false
 	for {
 		if next, readable, err = try(far); err != nil || readable {
 			break

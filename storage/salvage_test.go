@@ -66,7 +66,8 @@ func TestSalvage_SavesReadableRows(t *testing.T) {
 	}
 	mustCommit(t, d, numbered(groups)...)
 	mustCommit(t, d, numbered(groups+1)...)
-	secret, born := d.Secret(), d.Incarnation()
+	secret := d.Secret()
+	born := d.Incarnation()
 	mustClose(t, d)
 	damageFile(t, tables(t, dir)[0])
 	logs, err := filepath.Glob(filepath.Join(dir, "*.log"))
@@ -177,7 +178,8 @@ func TestIncarnation_ChangesOnRestore(t *testing.T) {
 		d = mustOpen(t, cfg)
 		drawn := d.Incarnation()
 		is(false, "the copy")
-		d, born = mustOpen(t, cfg), drawn
+		d = mustOpen(t, cfg)
+		born = drawn
 		is(true, "the copy that was opened again")
 	}
 }
@@ -207,7 +209,8 @@ func TestIncarnation_ChangesWhenCopyReplacesOriginal(t *testing.T) {
 
 // Whatever part of a copy survives a power cut, no empty store is created in its place.
 func TestCopy_InterruptedDoesNotBecomeEmptyStore(t *testing.T) {
-	from, to := filepath.Join(t.TempDir(), "db"), filepath.Join(t.TempDir(), "deep", "copy")
+	from := filepath.Join(t.TempDir(), "db")
+	to := filepath.Join(t.TempDir(), "deep", "copy")
 	d := mustOpen(t, onDisk(from))
 	mustCommit(t, d, row("a", "1"))
 	mustClose(t, d)
@@ -245,7 +248,9 @@ func TestCopy_InterruptedDoesNotBecomeEmptyStore(t *testing.T) {
 // must not create an empty store.
 func TestCopy_CreatesParentAtomically(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
-	mem, half, whole := vfs.NewCrashableMem(), 0, 0
+	mem := vfs.NewCrashableMem()
+	half := 0
+	whole := 0
 	cut := func() {
 		for range 20 {
 			cfg := small(mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rng}))
@@ -275,11 +280,13 @@ func TestCopy_CreatesParentAtomically(t *testing.T) {
 		mustCommit(t, d, row("a", "1"))
 		return d.Close()
 	})
-	if cut(); err != nil || half == 0 || whole == 0 {
+	cut()
+	if err != nil || half == 0 || whole == 0 {
 		t.Errorf("%v; %d stores were half made and %d whole", err, half, whole)
 	}
 	made := small(mem.CrashClone(vfs.CrashCloneCfg{}))
-	made.Dir, made.MustExist = "data/store", true
+	made.Dir = "data/store"
+	made.MustExist = true
 	mustClose(t, mustOpen(t, made))
 }
 

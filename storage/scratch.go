@@ -36,8 +36,10 @@ const scratchShare = 8
 // store that its rows are derived from, and whose keyring it shares.
 func OpenScratch(cfg Config, from *DB) (*Scratch, error) {
 	const minMemTableBytes = 1 << 20
-	cfg.CacheBytes, cfg.MemTableBytes = from.cfg.CacheBytes/scratchShare, max(minMemTableBytes, from.cfg.MemTableBytes/scratchShare)
-	cfg.scratch, cfg.Keys = true, from.cfg.Keys
+	cfg.CacheBytes = from.cfg.CacheBytes / scratchShare
+	cfg.MemTableBytes = max(minMemTableBytes, from.cfg.MemTableBytes/scratchShare)
+	cfg.scratch = true
+	cfg.Keys = from.cfg.Keys
 	cfg.setDefaults()
 	s := &Scratch{cfg: cfg, from: from, endPurge: func() {}}
 	var err error
@@ -141,7 +143,10 @@ func (s *Scratch) Discard() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	empty := true
-	if err := s.db.Scan(nil, nil, false, func(_, _ []byte) bool { empty = false; return false }); err == nil && empty && len(s.db.Damaged()) == 0 {
+	if err := s.db.Scan(nil, nil, false, func(_, _ []byte) bool {
+		empty = false
+		return false
+	}); err == nil && empty && len(s.db.Damaged()) == 0 {
 		return nil
 	}
 	err := s.db.Close()

@@ -90,7 +90,8 @@ func receiveIdentity(from io.Reader, to Location, incarnation uint64) error {
 		return err
 	}
 	id, err := parseIdentity(text)
-	if id.incarnation = incarnation; err != nil {
+	id.incarnation = incarnation
+	if err != nil {
 		return err
 	}
 	return errors.Join(syncDir(vfs.Default, to.Dir), writeIdentity(to.disk(), to.Dir, identityFile, id))

@@ -43,7 +43,8 @@ func TestView_HidesUnfinishedCommit(t *testing.T) {
 	// this package must not see it yet.
 	for bareShows := false; !bareShows; {
 		val, closer, err := d.db.Get([]byte("c"))
-		if bareShows = err == nil; bareShows {
+		bareShows = err == nil
+		if bareShows {
 			if string(val) != "2" {
 				t.Errorf("bare read = %q", val)
 			}

@@ -69,7 +69,8 @@ func (c *comparison) hasDiffered(id uint64) bool {
 // startChecksum hashes a snapshot of the given shards in the background, canceling any checksum in
 // progress.
 func (g *group) startChecksum(index uint64, shards []uint32) {
-	c, view := &g.comparison, g.DB.Snapshot()
+	c := &g.comparison
+	view := g.DB.Snapshot()
 	ctx, cancel := context.WithCancel(g.ctx)
 	c.mu.Lock()
 	if c.stop != nil {
@@ -91,7 +92,8 @@ func (g *group) startChecksum(index uint64, shards []uint32) {
 }
 
 func hashOf(ctx context.Context, rows entity.Reader, shards []uint32) (hash uint64, err error) {
-	digest, lengths := xxhash.New(), make([]byte, 8)
+	digest := xxhash.New()
+	lengths := make([]byte, 8)
 	for i := 0; i < len(shards) && err == nil; i++ {
 		var end []byte
 		if shards[i] != nodeShard {
@@ -130,7 +132,8 @@ func (c ComparisonResult) BySet() []ComparisonResult {
 func (n *Node) Compare() (ComparisonResult, error) {
 	all, err := eachSet(n.Sets(), func(set uint16) (ComparisonResult, error) {
 		c, err := n.compareSet(set)
-		if c.Set = set; err != nil {
+		c.Set = set
+		if err != nil {
 			c.Problem = err.Error()
 		}
 		return c, err

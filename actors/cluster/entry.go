@@ -32,11 +32,15 @@ func (e *entry) encode() ([]byte, error) {
 	if e.membership != nil {
 		carried.Roster = e.membership.text()
 	}
-	outcomes, audiences, events := make([]pb.PeerOutcome, len(b.Calls)), map[*entity.Audience]uint32{}, uint32(0)
+	outcomes := make([]pb.PeerOutcome, len(b.Calls))
+	audiences := map[*entity.Audience]uint32{}
+	events := uint32(0)
 	for i := range b.Calls {
 		out := &outcomes[i]
 		if n := &b.Calls[i]; n.ID.Router != 0 {
-			out.Router, out.Number, out.Awaited = n.ID.Router, n.ID.Number, n.TellsPending
+			out.Router = n.ID.Router
+			out.Number = n.ID.Number
+			out.Awaited = n.TellsPending
 			if err := encodeResult(out, n.Result); err != nil {
 				return nil, err
 			}
@@ -54,7 +58,8 @@ func (e *entry) encode() ([]byte, error) {
 			if err != nil {
 				return nil, err
 			}
-			out.Events, out.Audiences = append(out.Events, text), append(out.Audiences, earlier)
+			out.Events = append(out.Events, text)
+			out.Audiences = append(out.Audiences, earlier)
 		}
 		carried.Outcomes = append(carried.Outcomes, out)
 	}
@@ -94,7 +99,9 @@ func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entr
 }
 
 func (e *entry) decodeOutcomes(outcomes []*pb.PeerOutcome, registry *entity.Registry, router uint64) error {
-	e.results.Calls, e.outcomes, e.decoded = make([]host.CallResult, len(outcomes)), outcomes, true
+	e.results.Calls = make([]host.CallResult, len(outcomes))
+	e.outcomes = outcomes
+	e.decoded = true
 	events := make([]*entity.Event, 0, len(outcomes))
 	for i, out := range outcomes {
 		n := &e.results.Calls[i]
@@ -131,8 +138,10 @@ func decodeReply(r *entity.Result, m *entity.Method, out *pb.PeerOutcome) {
 	if r.Err != nil {
 		return
 	}
-	if r.Reply = m.NewReply(); r.Reply.(entity.Message).UnmarshalVT(out.Reply) != nil {
-		r.Reply, r.Err = nil, errLeaderReplyUnreadable
+	r.Reply = m.NewReply()
+	if r.Reply.(entity.Message).UnmarshalVT(out.Reply) != nil {
+		r.Reply = nil
+		r.Err = errLeaderReplyUnreadable
 	}
 }
 
@@ -169,7 +178,8 @@ func decodeWrites(b []byte) (writes []entity.Write, err error) {
 	take := func() []byte {
 		field, n := protowire.ConsumeBytes(b)
 		if n < 0 {
-			n, err = len(b), errMalformed
+			n = len(b)
+			err = errMalformed
 		}
 		b = b[n:]
 		return field

@@ -38,7 +38,8 @@ func entryOfMessages(t testing.TB, registry *entity.Registry, first, count uint6
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, audience := &entry{results: host.CommitResults{Revision: first, Written: []uint64{9}}}, &entity.Audience{Users: make([]uint64, 20)}
+	e := &entry{results: host.CommitResults{Revision: first, Written: []uint64{9}}}
+	audience := &entity.Audience{Users: make([]uint64, 20)}
 	for seq := first; seq < first+count; seq++ {
 		text, _ := (&pb.PeerEvent{Of: &pb.PeerRef{Tenant: 1, Kind: pb.Kind_CONVERSATION, Id: 9}, Type: messageSent, Seq: seq, Body: body}).MarshalVT() // It cannot fail.
 		event, err := registry.UnmarshalEvent(text)

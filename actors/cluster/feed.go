@@ -63,12 +63,15 @@ func (s service) Feed(stream clusterpb.Cluster_FeedServer) error {
 func (g *group) gatewayHeartbeat() *clusterpb.Message {
 	heartbeat := g.heartbeatNow()
 	r := g.machine.membership.Load()
-	heartbeat.Shards, heartbeat.Members, heartbeat.GatewayKeys = r.Shards, r.Members, r.GatewayKeys
+	heartbeat.Shards = r.Shards
+	heartbeat.Members = r.Members
+	heartbeat.GatewayKeys = r.GatewayKeys
 	return heartbeat.message()
 }
 
 func (f *feedStream) handle(ctx context.Context, m *clusterpb.Message) error {
-	switch f.handlePresence(&f.gateway.reporter, m); m := m.Kind.(type) {
+	f.handlePresence(&f.gateway.reporter, m)
+	switch m := m.Kind.(type) {
 	case *clusterpb.Message_Heartbeat:
 		return f.handleGatewayHeartbeat(m.Heartbeat)
 	case *clusterpb.Message_Subscribe:
@@ -210,7 +213,8 @@ func (f *feeds) countSeat(c entity.PresenceChange) bool {
 		f.seats[seat]++
 		return f.seats[seat] == 1
 	}
-	if f.seats[seat]--; f.seats[seat] > 0 {
+	f.seats[seat]--
+	if f.seats[seat] > 0 {
 		return false
 	}
 	delete(f.seats, seat)

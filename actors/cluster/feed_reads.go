@@ -22,9 +22,11 @@ func (g *group) decodeGatewayCall(data []byte) (call *entity.Call, refused *enti
 	if err != nil {
 		return nil, errLeaderNotUpgraded
 	}
-	m, caller := sent.Method, sent.Caller
+	m := sent.Method
+	caller := sent.Caller
 	user, isUser := gatewayUser(caller.Tenant, caller.User, caller.Device)
-	switch user.Limited = caller.Limited; {
+	user.Limited = caller.Limited
+	switch {
 	case m.Since > g.machine.membership.Load().Contract:
 		return nil, errClusterNotUpgraded.With(m.Name)
 	case slices.Contains(gatewayTenantMethods, m.Name):

@@ -93,7 +93,9 @@ func (s *subscription) publish(index uint64, e *entry) {
 	s.refreshTenants()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.index, s.revision, s.unsent = index, max(s.revision, e.results.Revision), append(s.unsent, outcomes...)
+	s.index = index
+	s.revision = max(s.revision, e.results.Revision)
+	s.unsent = append(s.unsent, outcomes...)
 	if e.membership != nil {
 		s.sets = e.membership.setsOnly()
 	}
@@ -122,7 +124,9 @@ func (s *subscription) sendProgress() {
 // sendCommit queues a commit for the current index, with the unsent outcomes. The caller must hold s.mu.
 func (s *subscription) sendCommit() {
 	commit := &clusterpb.Commit{Index: s.index, Revision: s.revision, Outcomes: s.unsent, Sets: s.sets}
-	if s.unsent, s.sets = nil, nil; !s.ended.Load() {
+	s.unsent = nil
+	s.sets = nil
+	if !s.ended.Load() {
 		s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Commit{Commit: commit}})
 	}
 }
@@ -138,7 +142,8 @@ func gatewayOutcome(from *pb.PeerOutcome, own bool, events []*entity.Event) *pb.
 		if err != nil { // Sessions see the gap, and read the event from its log.
 			continue
 		}
-		out.Events, out.Audiences = append(out.Events, text), append(out.Audiences, 0)
+		out.Events = append(out.Events, text)
+		out.Audiences = append(out.Audiences, 0)
 	}
 	return out
 }
@@ -180,7 +185,8 @@ func (s *subscription) refreshTenants() {
 	if version == s.tenantsVersion || s.ended.Load() || s.gateway.isNode {
 		return
 	}
-	update, sent := &clusterpb.Tenants{}, map[entity.Tenant]*tenancy.Tenant{}
+	update := &clusterpb.Tenants{}
+	sent := map[entity.Tenant]*tenancy.Tenant{}
 	for _, t := range s.Served.All() {
 		if s.tenants[t.Number] != t {
 			settings, err := s.ExportTenant(t)
@@ -190,8 +196,10 @@ func (s *subscription) refreshTenants() {
 			}
 			update.Changed = append(update.Changed, settings)
 		}
-		update.Numbers, sent[t.Number] = append(update.Numbers, uint32(t.Number)), t
+		update.Numbers = append(update.Numbers, uint32(t.Number))
+		sent[t.Number] = t
 	}
-	s.tenants, s.tenantsVersion = sent, version
+	s.tenants = sent
+	s.tenantsVersion = version
 	s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Tenants{Tenants: update}})
 }

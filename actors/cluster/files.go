@@ -90,7 +90,10 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 	return g.onQuorum(func(p *peer) (err error) {
 		defer func() {
 			if err != nil {
-				g.spawn(func() { <-stored; p.missed.Store(true) })
+				g.spawn(func() {
+					<-stored
+					p.missed.Store(true)
+				})
 			}
 		}()
 		sending, cancel := context.WithCancel(p.ctx)
@@ -171,7 +174,8 @@ func (f *Files) fromOthers(ctx context.Context, req *clusterpb.GetObjectRequest)
 // objects.ErrNotFound only if a quorum lacks the object.
 func (f *Files) askOthers(ctx context.Context, req *clusterpb.GetObjectRequest, take func(io.ReadCloser) error) error {
 	g := f.node.group.Load()
-	lacks, errs := map[uint64]bool{g.identity.ID: true}, []error{errors.New("the object is missing locally and cannot be fetched from other nodes")}
+	lacks := map[uint64]bool{g.identity.ID: true}
+	errs := []error{errors.New("the object is missing locally and cannot be fetched from other nodes")}
 	for _, p := range *g.peers.Load() {
 		if !p.alive() {
 			continue
@@ -185,7 +189,8 @@ func (f *Files) askOthers(ctx context.Context, req *clusterpb.GetObjectRequest, 
 			}
 		}
 		cancel()
-		if lacks[p.id] = errors.Is(err, errPeerObjectNotFound) || errors.Is(err, objects.ErrCorrupt); !lacks[p.id] && body != nil {
+		lacks[p.id] = errors.Is(err, errPeerObjectNotFound) || errors.Is(err, objects.ErrCorrupt)
+		if !lacks[p.id] && body != nil {
 			errs = append(errs, err) // This peer has the object, so do not report it as missing.
 		}
 	}

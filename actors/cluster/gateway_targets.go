@@ -26,7 +26,9 @@ type deviceKey struct {
 
 // Submit implements session.Backend.
 func (g *Gateway) Submit(call *entity.Call, done func(entity.Result)) {
-	l, key, lookup := &g.lookups, deviceKey{call.Caller.Ref(), call.Caller.Device}, g.needsLookup(call)
+	l := &g.lookups
+	key := deviceKey{call.Caller.Ref(), call.Caller.Device}
+	lookup := g.needsLookup(call)
 	l.mu.Lock()
 	waiting, busy := l.waiting[key]
 	full := len(waiting) >= maxCallsBehindLookup
@@ -78,7 +80,8 @@ func (l *targetLookups) next(key deviceKey) (p pendingCall) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if waiting := l.waiting[key]; len(waiting) > 0 {
-		p, l.waiting[key] = waiting[0], waiting[1:]
+		p = waiting[0]
+		l.waiting[key] = waiting[1:]
 	} else {
 		delete(l.waiting, key)
 	}

@@ -66,7 +66,10 @@ func (c *snapshotRPCs) register(n *Node) {
 		return withLease(n, q.ID, func(s *leasedSnapshot) (*clusterpb.ReadResult, error) { return readPage(s.rows, q.Page), nil })
 	})
 	c.release = AtNode(n, "snapshot_release", func(id uint64) (struct{}, error) {
-		return withLease(n, id, func(s *leasedSnapshot) (struct{}, error) { s.end(); return struct{}{}, nil })
+		return withLease(n, id, func(s *leasedSnapshot) (struct{}, error) {
+			s.end()
+			return struct{}{}, nil
+		})
 	})
 }
 

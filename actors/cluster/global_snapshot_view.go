@@ -65,11 +65,13 @@ func (g *group) takeGlobalSnapshot(ctx context.Context) (*globalSnapshot, error)
 // tryGlobalSnapshot runs both rounds once. The caller must close v, even after an error.
 func (g *group) tryGlobalSnapshot(ctx context.Context) (v *globalSnapshot, unchanged bool, err error) {
 	ctx, stop := context.WithCancel(ctx)
-	v, id := &globalSnapshot{sets: map[uint16]setSnapshot{}, stop: stop}, newID()
+	v = &globalSnapshot{sets: map[uint16]setSnapshot{}, stop: stop}
+	id := newID()
 	parts, err := g.snapshots.begin(id)
 	for _, p := range parts {
 		if p.Node != "" {
-			v.shards, v.sets[p.Shards.First] = v.shards.With(p.Shards), setSnapshot{p, g, id}
+			v.shards = v.shards.With(p.Shards)
+			v.sets[p.Shards.First] = setSnapshot{p, g, id}
 		}
 	}
 	isMissing := func(r entity.ShardRange) bool { return v.sets[r.First].Shards != r }

@@ -231,7 +231,8 @@ func (g *group) deliver(index uint64, e *entry) {
 	g.feeds.each(func(s *subscription) { s.publish(index, e) })
 	g.sets.publishMu.Lock()
 	defer g.sets.publishMu.Unlock()
-	if g.Replica.Publish(&e.results); e.membership != nil {
+	g.Replica.Publish(&e.results)
+	if e.membership != nil {
 		g.publishMembership(e.membership, index)
 	}
 }

@@ -68,7 +68,8 @@ func (g *group) lead(ctx context.Context, number uint64) {
 		t := &term{group: g, number: number, shards: g.Owned()}
 		t.ctx, t.stop = context.WithCancel(ctx)
 		err := g.runEntities(t)
-		if t.stop(); err != nil {
+		t.stop()
+		if err != nil {
 			g.commitFailed(err)
 			return
 		}
@@ -82,8 +83,10 @@ func (g *group) lead(ctx context.Context, number uint64) {
 // runEntities runs a host until t.ctx is done.
 func (g *group) runEntities(t *term) (err error) {
 	r := &proposer{registry: g.Registry, propose: func(e *entry) error { return g.propose(t.number, e) }, signal: g.signal, signOuts: &g.machine.signOuts}
-	ctx, runner := t.ctx, g.standalone.Load()
-	if t.proposer = r; runner != nil {
+	ctx := t.ctx
+	runner := g.standalone.Load()
+	t.proposer = r
+	if runner != nil {
 		runner.Replicate(r)
 	} else {
 		if runner, err = g.Lead(&remoteTellSender{proposer: r, term: t, links: map[uint16]*tellLink{}}, g.commitFailed); err != nil {
@@ -135,7 +138,8 @@ func (g *group) propose(term uint64, e *entry) error {
 	}
 	g.proposing.RLock()
 	defer g.proposing.RUnlock()
-	result, began := make(chan error, 1), time.Now()
+	result := make(chan error, 1)
+	began := time.Now()
 	g.member.Propose(term, data, e, func(err error) { result <- err })
 	err = <-result
 	g.commitWait.Observe(time.Since(began).Seconds())

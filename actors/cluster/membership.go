@@ -105,8 +105,11 @@ func (r *membership) inOtherSet(name string) (*member, uint16) {
 
 func (r *membership) clone() *membership {
 	next := *r
-	next.Members, next.Removed, next.Moved = slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Moved)
-	next.Invitations, next.GatewayKeys = slices.Clone(r.Invitations), slices.Clone(r.GatewayKeys)
+	next.Members = slices.Clone(r.Members)
+	next.Removed = slices.Clone(r.Removed)
+	next.Moved = slices.Clone(r.Moved)
+	next.Invitations = slices.Clone(r.Invitations)
+	next.GatewayKeys = slices.Clone(r.GatewayKeys)
 	return &next
 }
 

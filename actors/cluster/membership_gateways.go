@@ -114,7 +114,9 @@ func (s *gatewayPeers) all() []*gatewayPeer {
 
 // sendingGateway returns the gateway that makes a call, and adds it if it is new.
 func (g *group) sendingGateway(ctx context.Context) (*gatewayPeer, error) {
-	s, id, pin := &g.gateways, numberField(ctx, routerField), senderOf(ctx).pin
+	s := &g.gateways
+	id := numberField(ctx, routerField)
+	pin := senderOf(ctx).pin
 	isNode := senderOf(ctx).role == roleNode
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -160,9 +162,11 @@ func (g *group) sendGatewayHeartbeats(toAll bool) {
 	if len(gateways) == 0 {
 		return
 	}
-	heartbeat, subscribed := g.gatewayHeartbeat(), map[*gatewayPeer]bool{}
+	heartbeat := g.gatewayHeartbeat()
+	subscribed := map[*gatewayPeer]bool{}
 	for _, s := range g.feeds.all() {
-		if subscribed[s.gateway] = true; s.gateway.isNode {
+		subscribed[s.gateway] = true
+		if s.gateway.isNode {
 			s.sendProgress()
 		}
 	}
@@ -210,14 +214,19 @@ func (g *group) addGatewayStatus(s *Status) {
 	for _, k := range r.GatewayKeys {
 		s.GatewayInvitations = append(s.GatewayInvitations, GatewayInvitation{k.id(), k.Created})
 	}
-	connections, capacity, outdated, fewSeeds := 0, 0, false, false
+	connections := 0
+	capacity := 0
+	outdated := false
+	fewSeeds := false
 	for _, p := range g.gateways.all() {
 		if !p.alive() || p.isNode || p.set != r.Shards.First {
 			continue
 		}
 		h := p.lastHeartbeat.Load()
 		s.Gateways = append(s.Gateways, GatewayStatus{h.Name, gatewayKey{Pin: p.pin[:]}.id(), h.Ready, h.Feed, h.Connections, h.Capacity, h.Version})
-		connections, capacity, outdated = connections+h.Connections, capacity+h.Capacity, outdated || h.Contract < entity.Contract
+		connections = connections + h.Connections
+		capacity = capacity + h.Capacity
+		outdated = outdated || h.Contract < entity.Contract
 		unknown := slices.DeleteFunc(slices.Clone(r.Members), func(m member) bool { return slices.Contains(h.Seeds, m.Addr) })
 		fewSeeds = fewSeeds || r.Sets == nil && len(unknown) > len(r.Members)/2
 	}

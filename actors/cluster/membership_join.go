@@ -57,7 +57,8 @@ func (k invitationKind) format(i invitation) string {
 
 func (k invitationKind) parse(text string) (invitation, error) {
 	b, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, k.prefix))
-	addrs, end := sha256.Size+k.secretBytes, len(b)-1
+	addrs := sha256.Size + k.secretBytes
+	end := len(b) - 1
 	if err != nil || end <= addrs || b[end] != byte(crc32.ChecksumIEEE(b[:end])) {
 		return invitation{}, errors.New("cluster.join: the invitation is incomplete or mistyped; copy it again")
 	}
@@ -83,7 +84,8 @@ func (n *Node) Invite(listen string) (string, error) {
 func (n *Node) bootstrap(listen string, key []byte, replaces uint64) (err error) {
 	n.bootstrapMu.Lock()
 	defer n.bootstrapMu.Unlock()
-	switch listen = cmp.Or(n.Settings.Listen, listen); {
+	listen = cmp.Or(n.Settings.Listen, listen)
+	switch {
 	case n.Clustered():
 		return nil
 	case n.leaving.Load():
@@ -129,7 +131,8 @@ type admission struct {
 
 // Join implements clusterpb.ClusterServer.
 func (s service) Join(ctx context.Context, req *clusterpb.JoinRequest) (*clusterpb.JoinResponse, error) {
-	g, a := s.group, admission{req, senderOf(ctx).role == roleNode}
+	g := s.group
+	a := admission{req, senderOf(ctx).role == roleNode}
 	if !a.HasKey {
 		select {
 		case g.listener.joins <- struct{}{}:
@@ -156,7 +159,9 @@ func (s service) Join(ctx context.Context, req *clusterpb.JoinRequest) (*cluster
 
 // readShared returns the decrypted files for a new member, by path relative to the data directory.
 func (f Folders) readShared() (map[string][]byte, error) {
-	files, data, errs := map[string][]byte{}, os.DirFS(f.Data), []error{}
+	files := map[string][]byte{}
+	data := os.DirFS(f.Data)
+	errs := []error{}
 	for _, shared := range f.Shared {
 		errs = append(errs, fs.WalkDir(data, shared, func(path string, e fs.DirEntry, err error) error {
 			if err == nil && !e.IsDir() {
@@ -171,7 +176,8 @@ func (f Folders) readShared() (map[string][]byte, error) {
 	secrets, err := f.SharedSecrets(f.Data)
 	for _, path := range secrets {
 		text, err := f.Keys.ReadSecret(path)
-		files[filepath.Join(f.SecretDir, filepath.Base(path))], errs = text, append(errs, err)
+		files[filepath.Join(f.SecretDir, filepath.Base(path))] = text
+		errs = append(errs, err)
 	}
 	return files, errors.Join(append(errs, err)...)
 }
@@ -280,7 +286,9 @@ func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Log
 	if err != nil {
 		return nil, err
 	}
-	c.Cluster, c.Key, c.Fetch = given.Cluster, given.Key, given.Addresses
+	c.Cluster = given.Cluster
+	c.Key = given.Key
+	c.Fetch = given.Addresses
 	if err := errors.Join(db.Close(), f.writeIdentity(c)); err != nil {
 		return nil, err
 	}

@@ -46,7 +46,8 @@ func (t *term) updateMembership() error {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
 	now := t.machine.membership.Load()
-	next, contract := now.clone(), uint32(entity.Contract)
+	next := now.clone()
+	contract := uint32(entity.Contract)
 	var fit []*member
 	for i := range next.Members {
 		m := &next.Members[i]
@@ -55,10 +56,12 @@ func (t *term) updateMembership() error {
 			contract = now.Contract
 			continue
 		}
-		if contract = min(contract, heartbeat.Contract); next.byName(heartbeat.Name) == nil {
+		contract = min(contract, heartbeat.Contract)
+		if next.byName(heartbeat.Name) == nil {
 			m.Name = heartbeat.Name
 		}
-		if m.Addr = t.transport.addr; m.ID != t.identity.ID {
+		m.Addr = t.transport.addr
+		if m.ID != t.identity.ID {
 			m.Addr = t.addrOf(m.ID)
 		}
 		if !m.Voter && heartbeat.Ready && heartbeat.HasFiles && !now.isLeaving(m.ID) {
@@ -68,7 +71,8 @@ func (t *term) updateMembership() error {
 	for _, h := range t.gatewayHeartbeats() {
 		contract = min(contract, h.Contract)
 	}
-	next.Contract, next.Region = max(now.Contract, contract), t.Settings.Region
+	next.Contract = max(now.Contract, contract)
+	next.Region = t.Settings.Region
 	t.copyFromOtherSets(next)
 	// Promote a learner only if an odd number of voters can be reached. Two voters are less available than
 	// one, because losing either loses the quorum.
@@ -195,7 +199,8 @@ func (t *term) stepDown(handOver func() bool) error {
 // compareAll proposes an entry that makes every node hash its entire store. It returns a lower bound for
 // that entry's index.
 func (t *term) compareAll(struct{}) (uint64, error) {
-	shards, before := []uint32{nodeShard}, t.member.Status().Applied.Index
+	shards := []uint32{nodeShard}
+	before := t.member.Status().Applied.Index
 	for shard := range uint32(entity.Shards) {
 		shards = append(shards, shard)
 	}

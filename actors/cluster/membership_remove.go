@@ -53,7 +53,8 @@ const fileSyncTimeout = 20 * time.Second
 // every copy.
 func (t *term) drainFiles(name string) (*membership, error) {
 	now := t.machine.membership.Load()
-	m, present := now.byName(name), t.probeMembers(now.ids(true))
+	m := now.byName(name)
+	present := t.probeMembers(now.ids(true))
 	if m == nil || m.ID == t.identity.ID || !present(m.ID) || now.without(m.ID).quorumMargin(present) < 0 {
 		return now, nil // The node is down, or will not be removed in this term.
 	}
@@ -63,10 +64,16 @@ func (t *term) drainFiles(name string) (*membership, error) {
 		s = &fileSync{now, t.member.Status().Applied.Index}
 		t.fileSync.Store(s)
 	}
-	has := func(id uint64) bool { p := t.heartbeatOf(id); return p != nil && p.FilesAt >= s.entry && p.HasFiles }
+	has := func(id uint64) bool {
+		p := t.heartbeatOf(id)
+		return p != nil && p.FilesAt >= s.entry && p.HasFiles
+	}
 	// Do not restart a sync that is running or complete, because it may take longer than one removal
 	// attempt.
-	needsLook := func(id uint64) bool { p := t.heartbeatOf(id); return first || p != nil && p.HasFiles && !has(id) }
+	needsLook := func(id uint64) bool {
+		p := t.heartbeatOf(id)
+		return first || p != nil && p.HasFiles && !has(id)
+	}
 	if needsLook(t.identity.ID) {
 		t.OnReconnect()
 	}
@@ -116,7 +123,10 @@ func (g *group) probeMembers(ids []uint64) (present func(id uint64) bool) {
 		}
 	}
 	asking.Wait()
-	return func(id uint64) bool { i := slices.Index(ids, id); return i >= 0 && answered[i] }
+	return func(id uint64) bool {
+		i := slices.Index(ids, id)
+		return i >= 0 && answered[i]
+	}
 }
 
 func (g *group) stays() bool { return !g.leaving.Load() && !g.failed.Load() }

@@ -101,7 +101,8 @@ func (g *group) syncPeers(r *membership) {
 			g.clearPresence(&p.reporter)
 		}
 	}
-	if g.peers.Store(&all); slices.Contains(r.Removed, g.identity.ID) {
+	g.peers.Store(&all)
+	if slices.Contains(r.Removed, g.identity.ID) {
 		g.fail(ErrRemoved)
 	}
 }
@@ -167,7 +168,8 @@ func (g *group) sendMessages(ctx context.Context, end context.CancelCauseFunc, p
 			return err
 		})
 	}
-	switch g.member.Unreachable(p.id); {
+	g.member.Unreachable(p.id)
+	switch {
 	case p.ctx.Err() != nil, g.machine.membership.Load().isLeaving(p.id):
 	case errors.Is(err, errNodeMoved): // This node missed its split, so it needs a snapshot from the new set.
 		g.fail(ErrBehind)

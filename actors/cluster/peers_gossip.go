@@ -70,7 +70,8 @@ func (s service) Gossip(stream clusterpb.Cluster_GossipServer) error {
 }
 
 func (g *group) handleGossip(p *peer, m *clusterpb.Message) error {
-	switch g.handlePresence(&p.reporter, m); m := m.Kind.(type) {
+	g.handlePresence(&p.reporter, m)
+	switch m := m.Kind.(type) {
 	case *clusterpb.Message_Heartbeat:
 		var heartbeat Heartbeat
 		if err := json.Unmarshal(m.Heartbeat, &heartbeat); err != nil {

@@ -107,7 +107,8 @@ func (g *group) runHeartbeats(ctx context.Context) {
 	for round, trimmed := 0, time.Now(); sleep(ctx, heartbeatInterval); round++ {
 		g.updateHeartbeat()
 		for _, p := range *g.peers.Load() {
-			if p.gossip.put(g.heartbeatFor(p)); p.silence() > downTimeout {
+			p.gossip.put(g.heartbeatFor(p))
+			if p.silence() > downTimeout {
 				g.clearPresence(&p.reporter)
 			}
 		}
@@ -129,7 +130,10 @@ func (g *group) runHeartbeats(ctx context.Context) {
 // space.
 func (g *group) quorumLacksSpace() bool {
 	r := g.machine.membership.Load()
-	return r.quorumMargin(g.alive) >= 0 && r.quorumMargin(func(id uint64) bool { p := g.heartbeatOf(id); return p != nil && !p.DiskLow }) < 0
+	return r.quorumMargin(g.alive) >= 0 && r.quorumMargin(func(id uint64) bool {
+		p := g.heartbeatOf(id)
+		return p != nil && !p.DiskLow
+	}) < 0
 }
 
 func (g *group) updateHeartbeat() {
@@ -140,7 +144,8 @@ func (g *group) updateHeartbeat() {
 	}
 	if g.begun.Load() {
 		indexed, has := g.Indexed()
-		if p.Indexed = indexed; !has {
+		p.Indexed = indexed
+		if !has {
 			p.Indexed = math.MaxUint64
 		}
 		p.Time, p.Ready, p.NodeInfo = g.Now().UTC(), g.Ready() == nil, g.Describe()
@@ -174,7 +179,8 @@ func (g *group) heartbeatFor(p *peer) *clusterpb.Message {
 // heartbeatNow returns a copy of the latest heartbeat with the current time.
 func (g *group) heartbeatNow() *Heartbeat {
 	heartbeat := *g.heartbeat.Load()
-	if heartbeat.Machine = g.clock.Now().UTC(); !heartbeat.Time.IsZero() {
+	heartbeat.Machine = g.clock.Now().UTC()
+	if !heartbeat.Time.IsZero() {
 		heartbeat.Time = g.Now().UTC()
 	}
 	return &heartbeat
@@ -185,7 +191,8 @@ func (g *group) handleHeartbeat(p *peer, heartbeat Heartbeat) {
 	if before := p.lastHeartbeat.Load(); before != nil {
 		h.highest = max(h.highest, before.highest)
 	}
-	if p.lastHeartbeat.Store(h); heartbeat.Seen > g.entries.Last().Index {
+	p.lastHeartbeat.Store(h)
+	if heartbeat.Seen > g.entries.Last().Index {
 		g.fail(raft.ErrRolledBack)
 	}
 	if g.begun.Load() && heartbeat.Leader == p.id && !heartbeat.Time.IsZero() && g.member.Status().Leader == p.id {
@@ -249,7 +256,8 @@ func (g *group) checkLeaderContact() {
 	if g.isolated.Swap(cut) == cut {
 		return
 	}
-	if g.router.refuse(cut); cut {
+	g.router.refuse(cut)
+	if cut {
 		g.Log.Error("lost contact with the leader; disconnecting clients")
 		g.Sessions.DisconnectUsers(entity.AllShards)
 	} else {

@@ -7,7 +7,8 @@ func TestPeer_KeepsAnnouncedAddressOverStaleOne(t *testing.T) {
 	p.listedAt("old")
 	p.addr.Store(new("said")) // It has opened a stream, and its first heartbeat is on its way.
 	for _, step := range [][2]string{{"old", "said"}, {"moved", "moved"}} {
-		if p.listedAt(step[0]); p.address().addr != step[1] {
+		p.listedAt(step[0])
+		if p.address().addr != step[1] {
 			t.Errorf("after a roster with %q the address is %q, want %q", step[0], p.address().addr, step[1])
 		}
 	}

@@ -71,7 +71,8 @@ func (s *presenceSet) apply(c entity.PresenceChange) bool {
 		s.entries = map[presenceKey]presenceEntry{}
 	}
 	_, was := s.entries[key]
-	if s.entries[key] = (presenceEntry{c.User, s.list}); c.Left {
+	s.entries[key] = (presenceEntry{c.User, s.list})
+	if c.Left {
 		delete(s.entries, key)
 	}
 	return was == c.Left

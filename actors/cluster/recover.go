@@ -52,12 +52,14 @@ func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.
 	if r.Sets != nil {
 		return errRecoverSharded
 	}
-	plan, own := Recovery{Name: s.name()}, applied
+	plan := Recovery{Name: s.name()}
+	own := applied
 	logStore, entries, err := f.openLog(c, log)
 	if errors.Is(err, keyring.ErrUnknownKey) || errors.Is(err, storage.ErrKeyRequired) { // The log is intact, so it must not be discarded.
 		return err
 	}
-	if plan.HasLog = err == nil; plan.HasLog {
+	plan.HasLog = err == nil
+	if plan.HasLog {
 		defer logStore.Close() //nolint:errcheck // The log is either unchanged or about to be deleted.
 		own = entries.Last()
 		plan.Entries = int(max(own.Index, applied.Index) - applied.Index)
@@ -113,14 +115,16 @@ func requireNoMajority(ctx context.Context, c *identity, r *membership, own raft
 	}
 	defer l.close()
 	l.cluster, l.id = c.Cluster, c.ID
-	running, names := map[uint64]bool{c.ID: true}, []string{}
+	running := map[uint64]bool{c.ID: true}
+	names := []string{}
 	for _, m := range r.Members {
 		if m.ID == c.ID {
 			continue
 		}
 		asking, cancel := context.WithTimeout(ctx, connectTimeout)
 		s, err := l.client(address{addr: m.Addr}).Probe(asking, &clusterpb.Empty{})
-		switch cancel(); {
+		cancel()
+		switch {
 		case isRemote(err):
 			return fmt.Errorf("%s is running in a cluster that no longer includes this node (%w). Do not recover a second time: move this data directory aside and rejoin", m.Name, err)
 		case err != nil:
@@ -129,7 +133,8 @@ func requireNoMajority(ctx context.Context, c *identity, r *membership, own raft
 		case s.LastTerm > own.Term || s.LastTerm == own.Term && s.LastIndex > own.Index:
 			return fmt.Errorf("%s is running and has newer data than this node; stop it and run the recovery there", m.Name)
 		default:
-			running[m.ID], names = true, append(names, m.Name)
+			running[m.ID] = true
+			names = append(names, m.Name)
 		}
 	}
 	if len(names) > 0 && r.quorumMargin(func(id uint64) bool { return running[id] }) >= 0 {

@@ -103,7 +103,9 @@ func (r *router) claim(e *entry) {
 			continue
 		}
 		o := r.open[at]
-		r.open[at], n.Done, n.To = pendingCall{}, o.done, o.call.To
+		r.open[at] = pendingCall{}
+		n.Done = o.done
+		n.To = o.call.To
 		if e.decoded {
 			decodeReply(&n.Result, o.call.Method, e.outcomes[i])
 		}
@@ -119,7 +121,8 @@ func (r *router) takeFor(shards entity.ShardRange) (moved []pendingCall) {
 	for i, o := range r.open {
 		if o.call != nil && shards.Has(o.call.To.Shard()) {
 			o.sent = false
-			moved, r.open[i] = append(moved, o), pendingCall{}
+			moved = append(moved, o)
+			r.open[i] = pendingCall{}
 		}
 	}
 	r.dropCompleted()
@@ -129,7 +132,8 @@ func (r *router) takeFor(shards entity.ShardRange) (moved []pendingCall) {
 // dropCompleted advances r.open to the oldest pending command. The caller must hold r.mu.
 func (r *router) dropCompleted() {
 	for len(r.open) > 0 && r.open[0].call == nil {
-		r.open, r.first = r.open[1:], r.first+1
+		r.open = r.open[1:]
+		r.first = r.first + 1
 	}
 }
 
@@ -138,7 +142,8 @@ func (r *router) dropCompleted() {
 func (r *router) refuse(closed bool) {
 	r.mu.Lock()
 	var failed []pendingCall
-	if r.closed = closed; closed {
+	r.closed = closed
+	if closed {
 		failed, r.open, r.first = r.open, nil, r.first+uint64(len(r.open))
 	}
 	r.mu.Unlock()

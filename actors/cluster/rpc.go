@@ -171,7 +171,8 @@ func (g *group) onQuorum(do func(*peer) error) error {
 		err error
 	}
 	peers := *g.peers.Load()
-	results, asked := make(chan result, len(peers)), 0
+	results := make(chan result, len(peers))
+	asked := 0
 	for _, p := range peers {
 		if p.silence() < downTimeout && g.enter() {
 			asked++
@@ -181,13 +182,15 @@ func (g *group) onQuorum(do func(*peer) error) error {
 			}()
 		}
 	}
-	errs, done := []error{errors.New("failed to replicate to a majority of the cluster")}, map[uint64]bool{g.identity.ID: true}
+	errs := []error{errors.New("failed to replicate to a majority of the cluster")}
+	done := map[uint64]bool{g.identity.ID: true}
 	for ; g.machine.membership.Load().quorumMargin(func(id uint64) bool { return done[id] }) < 0; asked-- {
 		if asked == 0 {
 			return errors.Join(errs...)
 		}
 		r := <-results
-		done[r.id], errs = r.err == nil, append(errs, r.err)
+		done[r.id] = r.err == nil
+		errs = append(errs, r.err)
 	}
 	return nil
 }

@@ -66,7 +66,8 @@ const checkInterval = 100 * time.Millisecond
 
 // run keeps the client connected until ctx is done.
 func (c *setClient) run(ctx context.Context) {
-	checks, heartbeats := time.NewTicker(checkInterval), time.NewTicker(heartbeatInterval)
+	checks := time.NewTicker(checkInterval)
+	heartbeats := time.NewTicker(heartbeatInterval)
 	if c.node != nil {
 		heartbeats.Reset(otherSetHeartbeatInterval)
 	}
@@ -130,7 +131,8 @@ func (s *leaderStream) stop() {
 func (c *setClient) leaderLink() (leader *nodeLink, heartbeat *Heartbeat) {
 	for _, l := range *c.links.Load() {
 		if h := l.heartbeat.Load(); h != nil && h.Leader == h.ID && (leader == nil || h.Term > heartbeat.Term) {
-			leader, heartbeat = l, h
+			leader = l
+			heartbeat = h
 		}
 	}
 	return leader, heartbeat
@@ -148,7 +150,9 @@ func (c *setClient) followLeader(ctx context.Context) {
 		return
 	}
 	s.stop()
-	if s.link, s.term = leader, term; leader == nil {
+	s.link = leader
+	s.term = term
+	if leader == nil {
 		return
 	}
 	ctx, s.end = context.WithCancel(ctx)
@@ -171,7 +175,8 @@ func (c *setClient) attach(ctx context.Context, index uint64, l leaderConn) {
 func (c *setClient) checkContact(feedWorks bool) {
 	state := c.state.Load()
 	if _, attached, _ := c.router.state(); feedWorks && attached && c.leader.link != nil && c.leader.link.responds(livenessTimeout) {
-		state, c.lastContact = clientConnected, time.Now()
+		state = clientConnected
+		c.lastContact = time.Now()
 	} else if time.Since(c.lastContact) > downTimeout {
 		state = clientIsolated
 	}
@@ -184,7 +189,8 @@ func (c *setClient) checkContact(feedWorks bool) {
 	c.router.refuse(cut)
 	c.reads.refuse(cut)
 	c.state.Store(state)
-	if c.skips = cut && c.shards() == entity.AllShards; cut {
+	c.skips = cut && c.shards() == entity.AllShards
+	if cut {
 		c.log.Error("no contact with a replica set; disconnecting its users", "set", c.set)
 		c.sessions.DisconnectUsers(c.shards())
 	} else {

@@ -34,12 +34,17 @@ func (c *setClient) checkFeed() (works bool) {
 	c.publishMu.Lock()
 	defer c.publishMu.Unlock()
 	f, index, others := &c.feed, c.publisher.index, slices.DeleteFunc(c.allLinks(), func(l *nodeLink) bool { return l == c.feed.link })
-	behind := slices.ContainsFunc(others, func(l *nodeLink) bool { h := l.heartbeat.Load(); return h != nil && h.Applied > index })
+	behind := slices.ContainsFunc(others, func(l *nodeLink) bool {
+		h := l.heartbeat.Load()
+		return h != nil && h.Applied > index
+	})
 	advances := f.live && (index > f.index || !behind)
-	switch f.index = index; {
+	f.index = index
+	switch {
 	case f.link == nil:
 	case advances && f.link.responds(feedTimeout):
-		if f.deadline = time.Now().Add(feedTimeout); c.node != nil { // A node's feed may advance only with each heartbeat.
+		f.deadline = time.Now().Add(feedTimeout)
+		if c.node != nil { // A node's feed may advance only with each heartbeat.
 			f.deadline = f.deadline.Add(feedTimeout)
 		}
 	case time.Now().After(f.deadline) && slices.ContainsFunc(others, func(l *nodeLink) bool { return l.responds(feedTimeout) }):
@@ -96,7 +101,8 @@ func (c *setClient) skipMissedEvents() {
 func (c *setClient) linkClosed(l *nodeLink) {
 	c.publishMu.Lock()
 	defer c.publishMu.Unlock()
-	if l.heartbeat.Store(nil); c.feed.link == l {
+	l.heartbeat.Store(nil)
+	if c.feed.link == l {
 		c.feed = clientFeed{}
 		c.reads.redirect(nil)
 	}

@@ -78,7 +78,8 @@ func (c *setClient) broadcast(m *clusterpb.Message) {
 // that is not ready, if their requests could go to another one.
 func (c *setClient) updateLinks(ctx context.Context) {
 	var links []*nodeLink
-	wanted, anyReady := c.nodeAddresses(), slices.ContainsFunc(c.allLinks(), func(l *nodeLink) bool { return l.ready(livenessTimeout) })
+	wanted := c.nodeAddresses()
+	anyReady := slices.ContainsFunc(c.allLinks(), func(l *nodeLink) bool { return l.ready(livenessTimeout) })
 	for _, l := range c.allLinks() {
 		if anyReady && !l.ready(livenessTimeout) {
 			l.resetTunnels(ctx)
@@ -116,7 +117,8 @@ func (c *setClient) nodeAddresses() (addrs []string) {
 		}
 		addrs = append(addrs, l.addr)
 	}
-	if addrs = append(addrs, c.seeds...); newest != nil {
+	addrs = append(addrs, c.seeds...)
+	if newest != nil {
 		addrs = addrs[:0]
 		c.members.Store(&newest.Members)
 	}
@@ -200,15 +202,19 @@ func (c *setClient) handleHeartbeat(l *nodeLink, text []byte) error {
 // preferredLink returns the link with the highest score, or nil if none has an open stream. Ties are broken
 // by rendezvous hashing on key, so each key has a stable choice and different keys spread evenly.
 func preferredLink(links []*nodeLink, key uint64, score func(*nodeLink, *Heartbeat) int) (best *nodeLink) {
-	bestScore, bestHash := -1, uint64(0)
+	bestScore := -1
+	bestHash := uint64(0)
 	for _, l := range links {
 		h := l.heartbeat.Load()
 		if h == nil {
 			continue
 		}
-		s, hash := score(l, h), xxhash.Sum64(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, key), h.ID))
+		s := score(l, h)
+		hash := xxhash.Sum64(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, key), h.ID))
 		if s > bestScore || s == bestScore && hash > bestHash {
-			best, bestScore, bestHash = l, s, hash
+			best = l
+			bestScore = s
+			bestHash = hash
 		}
 	}
 	return best

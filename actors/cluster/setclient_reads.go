@@ -52,7 +52,8 @@ func (p *pendingReads) add(r *clusterpb.Read, done func(*clusterpb.ReadResult)) 
 	p.lastID++
 	r.Id = p.lastID
 	request := &clusterpb.Message{Kind: &clusterpb.Message_Read{Read: r}}
-	if p.byID[r.Id] = (pendingRead{request, done}); p.link != nil {
+	p.byID[r.Id] = (pendingRead{request, done})
+	if p.link != nil {
 		p.link.out.put(request)
 	}
 	return nil
@@ -72,7 +73,8 @@ func (p *pendingReads) take(r *clusterpb.ReadResult) func(*clusterpb.ReadResult)
 func (p *pendingReads) redirect(l *nodeLink) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.link = l; l != nil {
+	p.link = l
+	if l != nil {
 		for _, r := range p.byID {
 			l.out.put(r.request)
 		}
@@ -83,8 +85,10 @@ func (p *pendingReads) redirect(l *nodeLink) {
 func (p *pendingReads) refuse(closed bool) {
 	p.mu.Lock()
 	var failed map[uint64]pendingRead
-	if p.closed = closed; closed {
-		failed, p.byID = p.byID, nil
+	p.closed = closed
+	if closed {
+		failed = p.byID
+		p.byID = nil
 	}
 	p.mu.Unlock()
 	for _, r := range failed {
@@ -159,7 +163,8 @@ func (c *setClient) subscribedPositions(viewer entity.Caller, _ func() bool, all
 
 func (c *setClient) readInitialPositions(viewer entity.Caller, req *clusterpb.ReadInitialPositions, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	for ref, seq := range heard {
-		req.Logs, req.Seqs = append(req.Logs, ref.Proto()), append(req.Seqs, seq)
+		req.Logs = append(req.Logs, ref.Proto())
+		req.Seqs = append(req.Seqs, seq)
 	}
 	c.reads.start(&clusterpb.Read{Viewer: viewerToProto(viewer), Kind: &clusterpb.Read_InitialPositions{InitialPositions: req}}, func(r *clusterpb.ReadResult) {
 		done(entity.InitialPositions{Positions: positionsOrError(r, []entity.Ref{viewer.Ref()}), More: r.More, Elsewhere: subscriptionsFromProto(r.Elsewhere)})

@@ -84,7 +84,9 @@ func (s *setRouter) followSplits(set uint16, all []setRecord, index uint64) {
 	s.routeMu.Lock()
 	defer s.routeMu.Unlock()
 	next := *s.table.Load()
-	before, from, known := next.shards.RangeOf(set), next.backends[set], len(next.clients)
+	before := next.shards.RangeOf(set)
+	from := next.backends[set]
+	known := len(next.clients)
 	for _, r := range all {
 		if r.Shards.First == set || !before.Has(r.Shards.First) {
 			continue
@@ -94,14 +96,16 @@ func (s *setRouter) followSplits(set uint16, all []setRecord, index uint64) {
 			c.revision.Store(from.published())
 		}
 		c.router.open = from.commands().takeFor(r.Shards)
-		next.shards, next.clients = next.shards.With(r.Shards), append(slices.Clip(next.clients), c)
+		next.shards = next.shards.With(r.Shards)
+		next.clients = append(slices.Clip(next.clients), c)
 		for shard := range r.Shards.All() {
 			next.backends[shard] = c
 		}
 	}
 	s.table.Store(&next)
 	for _, c := range next.clients[known:] {
-		if s.spawn(func() { c.run(s.ctx) }); s.node != nil {
+		s.spawn(func() { c.run(s.ctx) })
+		if s.node != nil {
 			s.node.UpdateOwnership(c.shards(), false)
 		}
 	}

@@ -18,7 +18,8 @@ func (s *setRouter) Replay(viewer entity.Caller, gone func() bool, ref entity.Re
 
 // Positions implements session.Backend.
 func (s *setRouter) Positions(viewer entity.Caller, gone func() bool, refs []entity.Ref, done func([]entity.Position)) {
-	t, parts := s.table.Load(), map[setBackend][]entity.Ref{}
+	t := s.table.Load()
+	parts := map[setBackend][]entity.Ref{}
 	for _, ref := range refs {
 		b := t.backends[ref.Shard()]
 		parts[b] = append(parts[b], ref)
@@ -29,7 +30,8 @@ func (s *setRouter) Positions(viewer entity.Caller, gone func() bool, refs []ent
 		all := make([]entity.Position, len(refs))
 		for i, ref := range refs {
 			b := t.backends[ref.Shard()]
-			all[i], results[b] = results[b][0], results[b][1:]
+			all[i] = results[b][0]
+			results[b] = results[b][1:]
 		}
 		done(all)
 	})
@@ -48,7 +50,8 @@ type logsInSet struct {
 // The logs of an unavailable set are omitted, like those beyond the channel limit, so that the user can still
 // use their other conversations.
 func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
-	t, parts := s.table.Load(), map[setBackend]*logsInSet{}
+	t := s.table.Load()
+	parts := map[setBackend]*logsInSet{}
 	partOf := func(ref entity.Ref) *logsInSet {
 		b := t.backends[ref.Shard()]
 		if parts[b] == nil {
@@ -59,7 +62,8 @@ func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, hea
 	for ref, seq := range heard {
 		partOf(ref).heard[ref] = seq
 	}
-	home, heardAtHome := t.backends[viewer.Ref().Shard()], partOf(viewer.Ref()).heard
+	home := t.backends[viewer.Ref().Shard()]
+	heardAtHome := partOf(viewer.Ref()).heard
 	delete(parts, home)
 	home.initialPositions(viewer, gone, heardAtHome, func(w entity.InitialPositions) {
 		for _, f := range w.Elsewhere {
@@ -79,7 +83,8 @@ func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, hea
 			b.subscribedPositions(viewer, gone, part.subscriptions, part.heard, done)
 		}, func(results map[setBackend]entity.InitialPositions) {
 			for _, r := range results {
-				w.Positions, w.More = append(w.Positions, r.Positions...), w.More || r.More
+				w.Positions = append(w.Positions, r.Positions...)
+				w.More = w.More || r.More
 			}
 			done(keepLatest(w, entity.MaxChannels.Of(pol)))
 		})
@@ -91,7 +96,8 @@ func keepLatest(w entity.InitialPositions, limit int) entity.InitialPositions {
 	slices.SortStableFunc(w.Positions[1:], func(a, b entity.Position) int { return cmp.Compare(b.At, a.At) })
 	kept := w.Positions[:0]
 	for _, p := range w.Positions {
-		if limit -= countTrue(p.JoinSeq != 0); limit >= 0 || p.JoinSeq == 0 {
+		limit -= countTrue(p.JoinSeq != 0)
+		if limit >= 0 || p.JoinSeq == 0 {
 			kept = append(kept, p)
 		}
 	}

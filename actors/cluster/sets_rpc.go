@@ -50,7 +50,8 @@ func inTermOfSet[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp,
 
 // eachSet calls do concurrently for every set, and returns the results and the first error.
 func eachSet[Resp any](sets []entity.ShardRange, do func(set uint16) (Resp, error)) ([]Resp, error) {
-	all, errs := make([]Resp, len(sets)), make([]error, len(sets))
+	all := make([]Resp, len(sets))
+	errs := make([]error, len(sets))
 	var calls sync.WaitGroup
 	for i, shards := range sets {
 		calls.Go(func() { all[i], errs[i] = do(shards.First) })

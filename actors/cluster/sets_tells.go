@@ -61,7 +61,8 @@ func (l *tellLink) send(m *clusterpb.Tell, done func(host.TellResult)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.lastID++
-	m.Id, l.pending[l.lastID] = l.lastID, done
+	m.Id = l.lastID
+	l.pending[l.lastID] = done
 	l.out.add(m, 1)
 }
 
@@ -176,8 +177,10 @@ func (r *tellReceiver) handleBatch(stream context.Context, b *clusterpb.TellBatc
 		return errStreamClosed
 	}
 	for _, m := range b.Tells {
-		op, to := host.TellOp(m.Op), entity.RefFromProto(m.To)
-		call, err := &entity.Call{To: to, Caller: entity.Caller{Tenant: to.Tenant}}, error(nil)
+		op := host.TellOp(m.Op)
+		to := entity.RefFromProto(m.To)
+		call := &entity.Call{To: to, Caller: entity.Caller{Tenant: to.Tenant}}
+		err := error(nil)
 		if op == host.DeliverTell {
 			call, err = r.registry.UnmarshalCall(m.Call)
 		}

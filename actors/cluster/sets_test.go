@@ -38,18 +38,22 @@ func TestCallGate_ReleasesInOrder(t *testing.T) {
 	submit("c")
 	got += "|"
 	gate.release(true, func(call *entity.Call, _ func(entity.Result)) {
-		if got += call.RequestID; call.RequestID == "b" {
+		got += call.RequestID
+		if call.RequestID == "b" {
 			submit("d")
 		}
 	})
-	if submit("e"); got != "a|bcde" {
+	submit("e")
+	if got != "a|bcde" {
 		t.Errorf("calls = %q, want a|bcde", got)
 	}
 }
 
 func TestKeepLatest_LimitsOnlySubscriptions(t *testing.T) {
-	own, left := entity.Position{Head: 1}, entity.Position{Head: 2}
-	old, recent := entity.Position{JoinSeq: 1, At: 10}, entity.Position{JoinSeq: 2, At: 20}
+	own := entity.Position{Head: 1}
+	left := entity.Position{Head: 2}
+	old := entity.Position{JoinSeq: 1, At: 10}
+	recent := entity.Position{JoinSeq: 2, At: 20}
 	got := keepLatest(entity.InitialPositions{Positions: []entity.Position{own, old, left, recent}}, 1)
 	if want := []entity.Position{own, recent, left}; !slices.Equal(got.Positions, want) || !got.More {
 		t.Errorf("positions = %+v, want %+v and more", got, want)

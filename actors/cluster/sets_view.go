@@ -44,7 +44,8 @@ func (v *clusterView) Get(key []byte) ([]byte, bool, error) { return getByScan(v
 
 func getByScan(rows entity.Reader, key []byte) (val []byte, ok bool, err error) {
 	err = rows.Scan(key, append(slices.Clip(key), 0), false, func(_, found []byte) bool {
-		val, ok = append([]byte{}, found...), true
+		val = append([]byte{}, found...)
+		ok = true
 		return false
 	})
 	return val, ok, err
@@ -83,7 +84,8 @@ func (v *clusterView) readAhead(shards entity.ShardRange, key []byte) (rowPage, 
 	_, end := shards.Keys()
 	p := rowPage{lower: bytes.Clone(key), upper: end}
 	err := v.scanRemote(shards, key, end, false, func(key, val []byte) bool {
-		if p.rows = append(p.rows, entity.Write{Key: key, Val: val}); len(p.rows) == firstPageRows {
+		p.rows = append(p.rows, entity.Write{Key: key, Val: val})
+		if len(p.rows) == firstPageRows {
 			p.upper = append(slices.Clip(key), 0)
 		}
 		return len(p.rows) < firstPageRows
@@ -99,7 +101,8 @@ type rowVisitor = func(key, val []byte) bool
 
 // scanBySet divides a scan into one for each replica set, and one for the node rows.
 func scanBySet(sets entity.ShardMap, lower, upper []byte, reverse bool, yield rowVisitor, scan func(shards entity.ShardRange, from, to []byte, visit rowVisitor) error) (err error) {
-	ranges, more := append(sets.Ranges(), entity.ShardRange{First: nodeShard}), true
+	ranges := append(sets.Ranges(), entity.ShardRange{First: nodeShard})
+	more := true
 	if reverse {
 		slices.Reverse(ranges)
 	}
@@ -170,9 +173,11 @@ func (g *group) readRows(req *clusterpb.ReadRows) *clusterpb.ReadResult {
 
 func readPage(view entity.Reader, req *clusterpb.ReadRows) *clusterpb.ReadResult {
 	var rows []entity.Write
-	size, full := 0, false
+	size := 0
+	full := false
 	err := view.Scan(req.Lower, req.Upper, req.Reverse, func(key, val []byte) bool {
-		rows, size = append(rows, entity.Write{Key: bytes.Clone(key), Val: append([]byte{}, val...)}), size+len(key)+len(val)
+		rows = append(rows, entity.Write{Key: bytes.Clone(key), Val: append([]byte{}, val...)})
+		size = size + len(key) + len(val)
 		full = len(rows) >= int(req.Limit) || size >= maxPageBytes
 		return !full
 	})

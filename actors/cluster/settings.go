@@ -80,7 +80,8 @@ func (s Settings) Check() error {
 	}
 	if slices.ContainsFunc(s.Join, nodeInvitation.matches) {
 		_, err := nodeInvitation.parse(s.Join[0])
-		if errs = append(errs, err); len(s.Join) > 1 {
+		errs = append(errs, err)
+		if len(s.Join) > 1 {
 			errs = append(errs, errors.New("cluster.join must be either one invitation or a list of addresses"))
 		}
 	} else if len(s.Join) > 0 && s.SecretFile == "" {

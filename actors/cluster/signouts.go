@@ -68,7 +68,8 @@ func (g *group) guard(call *entity.Call, done func(entity.Result)) func(entity.R
 	seen := g.router.seen.Load()
 	return func(r entity.Result) {
 		if r.Err == nil && g.machine.signOuts.since(seen, call.Caller) {
-			r.Reply, r.Err = nil, errNodeBehind
+			r.Reply = nil
+			r.Err = errNodeBehind
 		}
 		done(r)
 	}
@@ -88,7 +89,8 @@ type callGate struct {
 // hold returns false if the gate is open. Otherwise it holds the call, or fails it if too many are held.
 func (g *callGate) hold(call *entity.Call, done func(entity.Result)) bool {
 	g.mu.Lock()
-	closed, full := g.closed, len(g.held) >= maxPendingCalls
+	closed := g.closed
+	full := len(g.held) >= maxPendingCalls
 	if closed && !full {
 		g.held = append(g.held, pendingCall{call: call, done: done})
 	}

@@ -10,13 +10,15 @@ import (
 
 func TestSignOut_WithholdsReplyOfRacingQuery(t *testing.T) {
 	for device, withheld := range map[string]bool{"stolen": true, "phone": false} {
-		g, ann := &group{}, entity.UserCaller(1, "ann", device)
+		g := &group{}
+		ann := entity.UserCaller(1, "ann", device)
 		g.machine.signOuts.signedOut = func(*entity.Event) func(string) bool { return func(d string) bool { return d == "stolen" } }
 		var got entity.Result
 		done := g.guard(&entity.Call{Caller: ann}, func(r entity.Result) { got = r })
 		g.machine.signOuts.record(1, &host.CommitResults{Calls: []host.CallResult{{Events: []*entity.Event{{Ref: ann.Ref()}}}}})
 		g.router.seen.Store(1)
-		if done(entity.Result{Reply: &pb.HistoryResponse{}}); (got.Reply == nil) != withheld || (got.Err != nil) != withheld {
+		done(entity.Result{Reply: &pb.HistoryResponse{}})
+		if (got.Reply == nil) != withheld || (got.Err != nil) != withheld {
 			t.Errorf("the device %q got %+v", device, got)
 		}
 	}

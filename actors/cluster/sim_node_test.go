@@ -105,7 +105,8 @@ func (n *simNode) checkLeaderContact(touched time.Duration) {
 		touched = n.Now()
 	}
 	if cut := n.Now()-touched > simAwayAfter; cut != n.router.closed {
-		if n.router.refuse(cut); cut {
+		n.router.refuse(cut)
+		if cut {
 			n.Counts["nodes that sent their clients away"]++
 		}
 	}
@@ -114,13 +115,16 @@ func (n *simNode) checkLeaderContact(touched time.Duration) {
 
 func (n *simNode) runRoles() {
 	s := n.Member.Status()
-	if s.Applied = (raft.EntryID{}); s == n.part {
+	s.Applied = (raft.EntryID{})
+	if s == n.part {
 		return
 	}
 	if n.term != nil {
 		n.term.host.End()
 	}
-	n.part, n.term, n.stream = s, nil, nil
+	n.part = s
+	n.term = nil
+	n.stream = nil
 	n.router.detach()
 	switch {
 	case s.Leading:
@@ -183,7 +187,8 @@ func (t *simTerm) propose(e *entry) (err error) {
 	}
 	over := false
 	t.n.Member.Propose(t.number, t.proposed, e, func(result error) {
-		over, err = true, result
+		over = true
+		err = result
 		t.committer.Wake()
 	})
 	for t.n.Wake(); !over; {
@@ -224,7 +229,9 @@ const breakOneIn = 60
 
 // dial opens a stream to the leader.
 func (n *simNode) dial() {
-	s, leader, term := &simStream{from: n}, n.s.nodes[n.part.Leader], n.part.Term
+	s := &simStream{from: n}
+	leader := n.s.nodes[n.part.Leader]
+	term := n.part.Term
 	n.stream = s
 	n.Sim.After(n.Latency(), func() { s.accept(leader, term) })
 }
@@ -232,14 +239,16 @@ func (n *simNode) dial() {
 // accept is readCalls.
 func (s *simStream) accept(leader *simNode, term uint64) {
 	n := s.from
-	if s.to = leader.term; !leader.Running() || s.to == nil || !s.to.open || s.to.number != term || !n.Reaches(n.ID, leader.ID) || !n.Reaches(leader.ID, n.ID) {
+	s.to = leader.term
+	if !leader.Running() || s.to == nil || !s.to.open || s.to.number != term || !n.Reaches(n.ID, leader.ID) || !n.Reaches(leader.ID, n.ID) {
 		s.redial()
 		return
 	}
 	if n.s.mutant == forgetsStream {
 		s.to.proposer.streams = nil
 	}
-	if s.in = s.to.proposer.takeOver(n.router.id, s.end); s.in == nil {
+	s.in = s.to.proposer.takeOver(n.router.id, s.end)
+	if s.in == nil {
 		n.Sim.After(time.Millisecond, func() { s.accept(leader, term) })
 		return
 	}
@@ -275,7 +284,8 @@ func (s *simStream) redial() {
 }
 
 func (s *simStream) send(call *entity.Call, t host.CallID, seen uint64) {
-	if s.waiting = append(s.waiting, command{call, t.Number, seen}); len(s.waiting) == 1 {
+	s.waiting = append(s.waiting, command{call, t.Number, seen})
+	if len(s.waiting) == 1 {
 		s.deliver(s.from.Latency())
 	}
 	if n := s.from; n.FaultsActive() && n.OneIn(breakOneIn) {
@@ -299,7 +309,8 @@ func (s *simStream) deliver(after time.Duration) {
 			s.to.arriving = s.waiting[0].call
 			n.Check(err)
 			s.to.proposer.submit(s.in, n.router.id, encoded)
-			if s.to.arriving, s.waiting = nil, s.waiting[1:]; len(s.waiting) > 0 {
+			s.to.arriving, s.waiting = nil, s.waiting[1:]
+			if len(s.waiting) > 0 {
 				s.deliver(n.SchedulingDelay())
 			}
 		}

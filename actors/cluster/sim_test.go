@@ -43,7 +43,8 @@ func simulate(t *testing.T, o rafttest.Options, steps int, active mutant.ID) (di
 	if s.cluster, err = sim.NewCluster(sim.Run{Seed: o.Seed, Trace: o.Trace}, w, feature.All...); err != nil {
 		t.Fatal(err)
 	}
-	s.cluster.NewIDs, s.cluster.Counts = active == newIDs, w.Counts
+	s.cluster.NewIDs = active == newIDs
+	s.cluster.Counts = w.Counts
 	err = w.Run(func() {
 		w.Found(s, rafttest.NewDisk())
 		w.Check(s.cluster.Run(steps))

@@ -21,7 +21,8 @@ const logRetentionAfterSnapshot = time.Minute
 
 // Snapshot implements clusterpb.ClusterServer.
 func (s service) Snapshot(req *clusterpb.SnapshotRequest, stream clusterpb.Cluster_SnapshotServer) error {
-	g, state := s.group, s.member.Status()
+	g := s.group
+	state := s.member.Status()
 	switch r, from := g.machine.membership.Load(), numberField(stream.Context(), fromField); {
 	case r.Sets != nil && (r.byID(from) == nil || r.isLeaving(from)):
 		return errWrongSet
@@ -63,7 +64,9 @@ func fetchSnapshot(ctx context.Context, f Folders, c *identity, log *slog.Logger
 	}
 	defer l.close()
 	l.cluster, l.id = c.Cluster, c.ID
-	fetched, old, began := f.own("fetched"), f.own("old"), time.Now()
+	fetched := f.own("fetched")
+	old := f.own("old")
+	began := time.Now()
 	log.Info("fetching snapshot", "addresses", c.Fetch)
 	for try, said := 0, began; ; try++ {
 		err := fetchInto(ctx, l, c, c.Fetch[try%len(c.Fetch)], storage.Location{Dir: fetched, Keys: f.Keys})
@@ -91,7 +94,8 @@ func fetchSnapshot(ctx context.Context, f Folders, c *identity, log *slog.Logger
 		return err
 	}
 	log.Info("snapshot installed", "took", time.Since(began).Round(time.Millisecond))
-	c.Fetch, c.After = nil, 0
+	c.Fetch = nil
+	c.After = 0
 	return f.writeIdentity(c)
 }
 

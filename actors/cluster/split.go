@@ -40,9 +40,13 @@ func (r *membership) splitOnto(ids []uint64) *membership {
 // ofNewSet returns the first membership of the new set, given that of the split's entry.
 func (r *membership) ofNewSet() *membership {
 	next := r.clone()
-	next.Shards, next.Members, next.Moved, next.Invitations = r.Split.Shards, nil, nil, nil
+	next.Shards = r.Split.Shards
+	next.Members = nil
+	next.Moved = nil
+	next.Invitations = nil
 	for _, m := range r.Members {
-		if m.Voter = true; r.isLeaving(m.ID) {
+		m.Voter = true
+		if r.isLeaving(m.ID) {
 			next.Members = append(next.Members, m)
 		} else {
 			next.Moved = append(next.Moved, m.ID)
@@ -131,7 +135,8 @@ func (t *term) planSplit(onto []string) (*membership, error) {
 // awaitLearners fails unless the learners are healthy, and apply the entries so far within livenessTimeout.
 // The moved shards are unavailable for as long as the learners lag.
 func (t *term) awaitLearners(ids []uint64) error {
-	index, present := t.member.Status().Applied.Index, t.probeMembers(ids)
+	index := t.member.Status().Applied.Index
+	present := t.probeMembers(ids)
 	lags := func(id uint64) bool {
 		h := t.heartbeatOf(id)
 		return !present(id) || h == nil || !h.Ready || h.Unfit || h.Applied < index || t.comparison.hasDiffered(id)
@@ -191,7 +196,8 @@ func (t *term) finishSplit() error {
 			continue
 		}
 		next := t.machine.membership.Load().without(m.ID)
-		next.Removed, next.Moved = r.Removed, append(next.Moved, m.ID)
+		next.Removed = r.Removed
+		next.Moved = append(next.Moved, m.ID)
 		if err := t.change(m.ID, raft.Removed, next); err != nil {
 			return err
 		}
@@ -204,10 +210,12 @@ func (t *term) finishSplit() error {
 // newSetStarted reports whether the new set has a leader, so that a majority of it has durably applied the
 // split. It also waits for the other running learners, which would otherwise need a snapshot.
 func (t *term) newSetStarted(split *splitRecord) bool {
-	moved, led := map[uint64]bool{}, false
+	moved := map[uint64]bool{}
+	led := false
 	for _, h := range t.sets.heartbeats() {
 		if h.Shards.First == split.Shards.First {
-			moved[h.ID], led = true, led || h.Leader == h.ID
+			moved[h.ID] = true
+			led = led || h.Leader == h.ID
 		}
 	}
 	return led && !slices.ContainsFunc(split.Members, func(id uint64) bool { return !moved[id] && t.alive(id) })

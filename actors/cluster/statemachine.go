@@ -64,7 +64,8 @@ func (m *stateMachine) Apply(from raft.Entry) (err error) {
 	if m.replica != nil {
 		m.replica.AfterApply(e.results.Revision)
 	}
-	if e.writes = nil; e.membership != nil {
+	e.writes = nil
+	if e.membership != nil {
 		e.replaced = m.membership.Swap(e.membership)
 	}
 	m.applied(from.Index, e)

@@ -96,7 +96,8 @@ func newNodeStatus(m member, running bool, leader uint64) NodeStatus {
 }
 
 func (g *group) statusOf(m member, running bool, leader, newest uint64) NodeStatus {
-	s, heartbeat := newNodeStatus(m, running, leader), g.heartbeat.Load()
+	s := newNodeStatus(m, running, leader)
+	heartbeat := g.heartbeat.Load()
 	s.Differs = g.comparison.hasDiffered(m.ID)
 	if p := g.peer(m.ID); p != nil {
 		if !s.Running {
@@ -109,7 +110,8 @@ func (g *group) statusOf(m member, running bool, leader, newest uint64) NodeStat
 		if h == nil {
 			return s
 		}
-		heartbeat, s.AheadMs = &h.Heartbeat, h.ahead.Milliseconds()
+		heartbeat = &h.Heartbeat
+		s.AheadMs = h.ahead.Milliseconds()
 	}
 	s.addHeartbeat(heartbeat, newest)
 	return s
@@ -117,8 +119,11 @@ func (g *group) statusOf(m member, running bool, leader, newest uint64) NodeStat
 
 // addHeartbeat adds what the node has reported. newest is the last log index that any node of its set has applied.
 func (s *NodeStatus) addHeartbeat(heartbeat *Heartbeat, newest uint64) {
-	s.Ready, s.Behind = heartbeat.Ready && s.Running, newest-min(newest, heartbeat.Applied)
-	s.Version, s.DiskLow, s.NodeInfo = heartbeat.Version, heartbeat.DiskLow, heartbeat.NodeInfo
+	s.Ready = heartbeat.Ready && s.Running
+	s.Behind = newest - min(newest, heartbeat.Applied)
+	s.Version = heartbeat.Version
+	s.DiskLow = heartbeat.DiskLow
+	s.NodeInfo = heartbeat.NodeInfo
 }
 
 func (s *Status) verdict(voters int) string {
@@ -140,7 +145,8 @@ func (s *Status) verdict(voters int) string {
 }
 
 func (s *Status) warnings(own *Heartbeat) []string {
-	all, nodes := []string{}, s.AllNodes()
+	all := []string{}
+	nodes := s.AllNodes()
 	replaceable := map[string]bool{} // by name; a set needs a quorum to replace a node
 	for _, set := range s.Sets {
 		for _, n := range set.Nodes {

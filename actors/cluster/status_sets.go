@@ -62,7 +62,8 @@ func (g *group) setStatuses(asks bool) (all []SetStatus, own int) {
 	all = make([]SetStatus, len(records))
 	var asking sync.WaitGroup
 	for i, record := range records {
-		if all[i] = g.otherSetStatus(record, r.Sets); asks && all[i].Spare >= 0 {
+		all[i] = g.otherSetStatus(record, r.Sets)
+		if asks && all[i].Spare >= 0 {
 			asking.Go(func() { g.askSetStatus(&all[i]) }) // Exits within setStatusTimeout.
 		}
 	}
@@ -73,7 +74,8 @@ func (g *group) setStatuses(asks bool) (all []SetStatus, own int) {
 }
 
 func (g *group) ownSetStatus(r *membership, asks bool) SetStatus {
-	running, newest := g.alive, uint64(0)
+	running := g.alive
+	newest := uint64(0)
 	if asks {
 		running = g.probeMembers(append(r.ids(true), r.ids(false)...))
 	}
@@ -82,7 +84,8 @@ func (g *group) ownSetStatus(r *membership, asks bool) SetStatus {
 			newest = max(newest, p.Applied)
 		}
 	}
-	s, leader := SetStatus{Spare: r.quorumMargin(running), Splitting: r.Split != nil}, g.member.Status().Leader
+	s := SetStatus{Spare: r.quorumMargin(running), Splitting: r.Split != nil}
+	leader := g.member.Status().Leader
 	for _, m := range r.Members {
 		if !r.isLeaving(m.ID) {
 			s.Nodes = append(s.Nodes, g.statusOf(m, running(m.ID), leader, newest))
@@ -94,12 +97,15 @@ func (g *group) ownSetStatus(r *membership, asks bool) SetStatus {
 
 // otherSetStatus derives the status of another set from the heartbeats of its nodes.
 func (g *group) otherSetStatus(record setRecord, all []setRecord) SetStatus {
-	live, newest, leader := map[uint64]*Heartbeat{}, &Heartbeat{Members: record.Members}, &Heartbeat{}
+	live := map[uint64]*Heartbeat{}
+	newest := &Heartbeat{Members: record.Members}
+	leader := &Heartbeat{}
 	for _, h := range g.sets.heartbeats() {
 		if h.Shards.First != record.Shards.First {
 			continue
 		}
-		if live[h.ID] = h; h.Applied > newest.Applied {
+		live[h.ID] = h
+		if h.Applied > newest.Applied {
 			newest = h
 		}
 		if h.Leader == h.ID && h.Term > leader.Term {
@@ -154,7 +160,8 @@ func (s *SetStatus) summarize(shards entity.ShardRange) {
 	if i < 0 {
 		return
 	}
-	if s.Leader = s.Nodes[i].Name; !s.Nodes[i].Running {
+	s.Leader = s.Nodes[i].Name
+	if !s.Nodes[i].Running {
 		return
 	}
 	s.Load = s.Nodes[i].Load
@@ -187,9 +194,11 @@ func (s *Status) addVerdict(own int, strict bool) {
 			worst = set
 		}
 	}
-	switch s.Spare = worst.Spare; {
+	s.Spare = worst.Spare
+	switch {
 	case strict && s.Spare > 0 && worst.Leader != "" && slices.ContainsFunc(s.AllNodes(), catchesUp):
-		s.Spare, s.Verdict = 0, "A node is still catching up on messages or files. Wait for it to finish before you stop another node."
+		s.Spare = 0
+		s.Verdict = "A node is still catching up on messages or files. Wait for it to finish before you stop another node."
 	case len(s.Sets) == 1 || s.Sets[own].Spare < 0:
 		s.Verdict = s.verdict(worst.voters())
 	default:

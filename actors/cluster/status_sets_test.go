@@ -30,7 +30,8 @@ func TestStatus_AdvisesSplit(t *testing.T) {
 		"": {30_000, 60, 100}, "commands": {Commands: 30_001}, "CPU": {CPUPercent: 61}, "second copy": {StoreBytes: 101}, "TiB": {StoreBytes: 3 << 40},
 	} {
 		s := SetStatus{Nodes: []NodeStatus{{Role: "leader", Running: true, NodeInfo: NodeInfo{Load: load, FreeBytes: 100}}}}
-		if s.summarize(entity.AllShards); !strings.Contains(s.Advice, want) || want == "" && s.Advice != "" {
+		s.summarize(entity.AllShards)
+		if !strings.Contains(s.Advice, want) || want == "" && s.Advice != "" {
 			t.Errorf("Advice for %+v = %q, want %q", load, s.Advice, want)
 		}
 	}

@@ -124,7 +124,8 @@ func (g *group) fetchTenantNumbers(lives map[string]uint64) (writes []entity.Wri
 func (t *term) followTenants() {
 	h := t.runner
 	for t.shards != entity.AllShards && sleep(t.ctx, heartbeatInterval) {
-		own, outdated := h.TenantState(), false
+		own := h.TenantState()
+		outdated := false
 		var deleted [entity.Shards]uint64 // stays 0 for the shards of an unreachable set
 		for _, other := range append(t.sets.heartbeats(), &Heartbeat{Shards: t.shards, Tenants: own}) {
 			h.StartConsumers(other.Tenants)

@@ -77,10 +77,12 @@ func (p *peerListener) add(pc *peerConn) (evicted *peerConn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all := append(p.conns[roleUnauthenticated], pc)
-	if p.conns[roleUnauthenticated] = all; len(all) <= maxUnauthenticated {
+	p.conns[roleUnauthenticated] = all
+	if len(all) <= maxUnauthenticated {
 		return nil
 	}
-	from, most := map[netip.Addr]int{}, 0
+	from := map[netip.Addr]int{}
+	most := 0
 	for _, c := range all {
 		from[c.from]++
 		most = max(most, from[c.from])
@@ -135,7 +137,8 @@ func (pc *peerConn) authenticate(pin keyPin) (role, error) {
 func (pc *peerConn) Read(b []byte) (int, error) {
 	n, err := pc.Conn.Read(b)
 	if !pc.authenticated.Load() {
-		if pc.received += n; pc.received > maxUnauthenticatedBytes {
+		pc.received += n
+		if pc.received > maxUnauthenticatedBytes {
 			return 0, errors.New("too much data from an unauthenticated peer")
 		}
 	}

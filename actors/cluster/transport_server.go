@@ -82,7 +82,8 @@ func (g *group) intercept(ctx context.Context, method string, handle func() erro
 }
 
 func (g *group) authorize(ctx context.Context, method string) error {
-	role, allowed := senderOf(ctx).role, allowedRoles[method]
+	role := senderOf(ctx).role
+	allowed := allowedRoles[method]
 	if allowed == nil && role != roleNode || allowed != nil && !slices.Contains(allowed, role) {
 		return errNotAClusterNode
 	}
@@ -93,7 +94,9 @@ func (g *group) authorize(ctx context.Context, method string) error {
 	if role != roleNode || method == methodPrefix+"Join" {
 		return nil
 	}
-	cluster, from, to := numberField(ctx, clusterField), numberField(ctx, fromField), numberField(ctx, toField)
+	cluster := numberField(ctx, clusterField)
+	from := numberField(ctx, fromField)
+	to := numberField(ctx, toField)
 	switch {
 	case cluster != 0 && cluster == r.Replaces:
 		return errPeerRecovered

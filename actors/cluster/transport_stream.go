@@ -42,8 +42,10 @@ func (q *sendQueue[T]) add(item T, weight int) {
 func (q *sendQueue[T]) addLazily(item T, weight int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.open = q.open && q.weight <= q.limit; q.open {
-		q.waiting, q.weight = append(q.waiting, item), q.weight+weight
+	q.open = q.open && q.weight <= q.limit
+	if q.open {
+		q.waiting = append(q.waiting, item)
+		q.weight = q.weight + weight
 	}
 }
 
@@ -51,7 +53,9 @@ func (q *sendQueue[T]) addLazily(item T, weight int) {
 func (q *sendQueue[T]) reset(open bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.open, q.waiting, q.weight = open, nil, 0
+	q.open = open
+	q.waiting = nil
+	q.weight = 0
 }
 
 var errTooSlow = errors.New("stream queue overflowed: the receiver is too slow")
@@ -67,8 +71,10 @@ func (q *sendQueue[T]) drain(ctx context.Context, send func([]T) error) error {
 		case <-q.more:
 		}
 		q.mu.Lock()
-		items, open := q.waiting, q.open
-		q.waiting, q.weight = nil, 0
+		items := q.waiting
+		open := q.open
+		q.waiting = nil
+		q.weight = 0
 		q.mu.Unlock()
 		if !open {
 			return errTooSlow

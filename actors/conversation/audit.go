@@ -88,7 +88,9 @@ func AuditMessage(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, af
 		row.Act.What = pb.AdminLogEntry_EDITED
 	}
 	if mayKeepOriginal(tx, message, sent) {
-		row.Act.Before, row.Act.After, row.Wrote = sent.Content, after, sent.Edited
+		row.Act.Before = sent.Content
+		row.Act.After = after
+		row.Wrote = sent.Edited
 	} else if message.By != "" && message.By == tx.Caller().User {
 		return
 	}
@@ -124,7 +126,8 @@ func audit(tx *entity.Tx, row *pb.AdminLogRow) {
 		row.By = lookupMember(tx, tx.Caller()).GetNumber()
 	}
 	head := adminLogHead.Edit(tx)
-	if head.Last++; head.Last == 1 {
+	head.Last++
+	if head.Last == 1 {
 		tx.TellAtAnonymous(nil, tx.Now().Add(adminLogTTL+purgeSlack), &pb.PurgeAdminLogRequest{})
 	} else if last, _ := adminLog.Get(tx, pb.AdminLogRowKey{Number: head.Last - 1}); last.GetAct().GetAt() > row.Act.At {
 		tx.TellAtAnonymous(nil, tx.Now(), &pb.PurgeAdminLogRequest{}) // The clock moved backward, so the scheduled purge may be too late.
@@ -140,15 +143,20 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminLog
 	if before == 0 {
 		before = math.MaxUint64
 	}
-	scope, reader, looked, weight := v.ReadScope(v.Caller()), NewReader(v, v.Caller()), 0, 0
+	scope := v.ReadScope(v.Caller())
+	reader := NewReader(v, v.Caller())
+	looked := 0
+	weight := 0
 	rows := adminLog.ScanBefore(v, pb.AdminLogRowKey{Number: before})
 	entity.Prefetch2(v, rows, adminLogBatch, func(_ pb.AdminLogRowKey, row *pb.AdminLogRow) { canSeeEntry(scope, reader, row) })
 	for key, row := range rows {
-		if looked++; looked > adminLogBatch || len(page) == limit {
+		looked++
+		if looked > adminLogBatch || len(page) == limit {
 			return page, entity.Cursor(before)
 		}
 		act := row.Act.CloneVT()
-		if act.By = Name(v, row.By); act.What == pb.AdminLogEntry_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
+		act.By = Name(v, row.By)
+		if act.What == pb.AdminLogEntry_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
 			act.By = act.UserId // The joining user may not have had a member number yet.
 		}
 		if !isEntryExpired(v, act) && wanted(act) && canSeeEntry(scope, reader, row) {
@@ -157,7 +165,8 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminLog
 			if v.Caller().IsTenant() || OriginalsRetention(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || IsRestrictedPost(v, act.Seq)) {
 				act.Before, act.After = nil, nil
 			}
-			if weight += entity.EncodedSize(act); weight > entity.MaxPageBytes && len(page) > 0 {
+			weight += entity.EncodedSize(act)
+			if weight > entity.MaxPageBytes && len(page) > 0 {
 				return page, entity.Cursor(before)
 			}
 			page = append(page, act)
@@ -193,16 +202,19 @@ func isEntryExpired(v entity.Viewer, act *pb.AdminLogEntry) bool {
 // because the kernel's sweep can run up to 8 hours late.
 func PurgeAdminLog(tx *entity.Tx) {
 	var stay pb.AdminLogRowKey // the first entry to keep
-	oldest, looked := int64(math.MaxInt64), 0
+	oldest := int64(math.MaxInt64)
+	looked := 0
 	for key, row := range adminLog.Scan(tx, nil) {
 		// Timestamps can be out of order if the clock moved backward. An entry that is past its TTL
 		// implies that all earlier entries are too.
 		if aged := tx.Now().Sub(time.UnixMilli(row.Act.At)) >= adminLogTTL; aged || oldest == math.MaxInt64 && isEntryExpired(tx, row.Act) {
-			stay.Number, oldest = key.Number+1, math.MaxInt64
+			stay.Number = key.Number + 1
+			oldest = math.MaxInt64
 		} else {
 			oldest = min(oldest, row.Act.At)
 		}
-		if looked++; looked == adminLogBatch {
+		looked++
+		if looked == adminLogBatch {
 			break
 		}
 	}

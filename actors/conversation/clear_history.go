@@ -14,7 +14,9 @@ func HideThrough(tx *entity.Tx, m *pb.Member, seq uint64, deleteChat bool) uint6
 	key := memberKey(tx, m.UserId)
 	seq = max(m.HiddenThrough, entity.ReadScope{Intervals: m.Readable}.Last(min(seq, tx.Head().Seq)))
 	m = Members.Edit(tx, key)
-	m.HiddenThrough, m.HiddenOrdinal, m.ChatDeleted = seq, tx.Head().Ordinal, deleteChat
+	m.HiddenThrough = seq
+	m.HiddenOrdinal = tx.Head().Ordinal
+	m.ChatDeleted = deleteChat
 	if next := firstMessage(tx, max(seq, m.Since)+1); next.Seq != 0 { // m may be unable to read earlier messages.
 		m.HiddenOrdinal = next.Ordinal - 1
 	}

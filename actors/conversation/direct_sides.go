@@ -26,10 +26,12 @@ func InitDirect(tx *entity.Tx, said entity.Message, me, other string, side pb.Si
 	} else if err := activateMember(tx, info, other, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
 		return err
 	}
-	if info.Silent = info.NextNumber - 1; asks {
+	info.Silent = info.NextNumber - 1
+	if asks {
 		info.Asked = info.Silent
 	}
-	info.LatestFrom, info.Turns = 1, 1
+	info.LatestFrom = 1
+	info.Turns = 1
 	Info.Put(tx, info)
 	tx.Emit(said)
 	tellSide(tx, info, me, other, pb.Side_SIDE_UNSPECIFIED, false)
@@ -93,7 +95,8 @@ func SetSide(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 	}
 	switch {
 	case side == pb.Side_ASKED:
-		info.Asked, info.AskedOrdinal = m.Number, tx.Head().Ordinal
+		info.Asked = m.Number
+		info.AskedOrdinal = tx.Head().Ordinal
 	case side == pb.Side_SIDE_UNSPECIFIED && info.Asked == m.Number:
 		info.Asked = 0
 		showMarker(tx, m)
@@ -153,9 +156,11 @@ func tellSide(tx *entity.Tx, info *pb.Conversation, user, peer string, side pb.S
 func ResetSide(tx *entity.Tx, m *pb.Member, side pb.Side, asks bool) error {
 	info := Info.Edit(tx)
 	unwanted := side == pb.Side_CLOSED && (info.Asked == m.Number || len(m.Readable) == 0)
-	info.Silent, info.Asked = m.Number, 0
+	info.Silent = m.Number
+	info.Asked = 0
 	if asks {
-		info.Asked, info.AskedOrdinal = m.Number, tx.Head().Ordinal
+		info.Asked = m.Number
+		info.AskedOrdinal = tx.Head().Ordinal
 	}
 	Info.Put(tx, info)
 	if side == pb.Side_CLOSED && !isCurrent(m) || side == pb.Side_ASKED && isCurrent(m) { // AnnounceRequest handles the ASKED case.
@@ -269,11 +274,13 @@ func VisibleReadPosition(v *entity.View, m *pb.Member) Position {
 // A user whose side is closed keeps their history. If the caller reuses an erased user's ID, the peer
 // keeps the messages exchanged with the erased user.
 func Clear(tx *entity.Tx, me *pb.Member) uint64 {
-	head, kept := tx.Head(), uint64(0)
+	head := tx.Head()
+	kept := uint64(0)
 	if firstMessage(tx, me.Readable[0].From).Seq == 0 {
 		return 0
 	}
-	info, earlier := Info.Edit(tx), uint64(0)
+	info := Info.Edit(tx)
+	earlier := uint64(0)
 	if reusesErasedID(tx, me) {
 		earlier = me.Readable[0].From - 1
 		kept = earlier
@@ -284,7 +291,9 @@ func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 			continue
 		}
 		m = m.CloneVT()
-		m.Readable, m.Since, m.JoinedOrdinal = append(upTo(m.Readable, earlier), &pb.Interval{From: head.Seq + 1}), head.Seq, head.Ordinal
+		m.Readable = append(upTo(m.Readable, earlier), &pb.Interval{From: head.Seq + 1})
+		m.Since = head.Seq
+		m.JoinedOrdinal = head.Ordinal
 		putMember(tx, key, m)
 		CurrentMembers.Put(tx, pb.CurrentMemberKey(key), &pb.CurrentMember{From: head.Seq + 1})
 	}

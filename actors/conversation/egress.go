@@ -99,7 +99,8 @@ func (o *EgressFilter) RedactedText(c *pb.Content) string {
 	slices.SortStableFunc(all, func(a, b *pb.TextEntity) int { return cmp.Compare(a.Offset, b.Offset) })
 	o.prefetchMentions(c)
 	var b strings.Builder
-	units, done := utf16.Encode([]rune(PlainText(c))), uint32(0)
+	units := utf16.Encode([]rune(PlainText(c)))
+	done := uint32(0)
 	for _, m := range all {
 		if m.Offset >= done {
 			b.WriteString(string(utf16.Decode(units[done:m.Offset])))
@@ -143,7 +144,8 @@ func (o *EgressFilter) ask(user string) *pb.AllowsShowingResponse {
 		return said
 	}
 	o.prefetchUser(user)
-	if said = o.allows(user, false); !said.GetYes() && o.isAcquainted(user) {
+	said = o.allows(user, false)
+	if !said.GetYes() && o.isAcquainted(user) {
 		said = o.allows(user, true)
 	}
 	o.people[user] = said

@@ -19,7 +19,8 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	if peer := Peer(tx, m); peer != nil {
 		tx.Tell(entity.User(tx.Self().Tenant, peer.UserId), &pb.DialogPeerErasedRequest{ConversationId: tx.Self().ID})
 	}
-	info, key := Info.Edit(tx), memberKey(tx, m.UserId)
+	info := Info.Edit(tx)
+	key := memberKey(tx, m.UserId)
 	if info.Type == pb.Conversation_DIRECT { // A group stays protected, because its admins share the setting.
 		ClearProtection(info, m.Number)
 	}
@@ -68,7 +69,9 @@ func AllMembersErased(tx *entity.Tx) bool {
 		}
 	}
 	info := Info.Edit(tx)
-	info.Name, info.Announcement, info.Roles = "", "", nil
+	info.Name = ""
+	info.Announcement = ""
+	info.Roles = nil
 	ClearAdminLog(tx)
 	if Activity.Any(tx, nil) {
 		Activity.DeleteAll(tx, nil)

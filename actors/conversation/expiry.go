@@ -101,7 +101,8 @@ func RecordHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
 func HiddenBetween(v *entity.View, m *pb.Member, since, until uint64) (seqs []uint64, ok bool) {
 	kept := 0
 	for key, time := range recentlyHidden.Scan(v, pb.RecentlyHiddenByMember(m.Number)) {
-		if kept++; kept == 1 && key.Time > 1 && time.Revision > since { // Earlier rows were deleted.
+		kept++
+		if kept == 1 && key.Time > 1 && time.Revision > since { // Earlier rows were deleted.
 			return nil, false
 		}
 		if time.Revision > since && time.Revision <= until {

@@ -220,22 +220,29 @@ func visualSlots(image *pb.Image, video *pb.Video) []fileSlot {
 // fill copies f's metadata into the slot. It returns an error if the file type does not match the slot.
 func (s fileSlot) fill(f *pb.OwnFile) error {
 	facts := f.Metadata
-	s.media.Mime, s.media.Bytes = facts.Mime, facts.Bytes
+	s.media.Mime = facts.Mime
+	s.media.Bytes = facts.Bytes
 	switch in := s.in.(type) {
 	case *pb.File:
 		in.Name = SanitizeFileName(cmp.Or(in.Name, f.Name))
 		return nil
 	case *pb.Link:
-		in.Width, in.Height, in.Blur = facts.Width, facts.Height, facts.Blur
+		in.Width = facts.Width
+		in.Height = facts.Height
+		in.Blur = facts.Blur
 	case *pb.Voice: // Browsers record audio in video containers.
 		return requireKind(facts.Kind == pb.FileMetadata_AUDIO || facts.Kind == pb.FileMetadata_VIDEO, "audio")
 	case *pb.Video:
 		if in.Width == 0 || in.Height == 0 {
-			in.Width, in.Height = in.Poster.GetWidth(), in.Poster.GetHeight()
+			in.Width = in.Poster.GetWidth()
+			in.Height = in.Poster.GetHeight()
 		}
 		return requireKind(facts.Kind == pb.FileMetadata_VIDEO, "video")
 	case *pb.Image:
-		if in.Width, in.Height, in.Blur = facts.Width, facts.Height, facts.Blur; in.Once {
+		in.Width = facts.Width
+		in.Height = facts.Height
+		in.Blur = facts.Blur
+		if in.Once {
 			in.Blur = nil
 		}
 	}
@@ -247,15 +254,20 @@ func (s fileSlot) file() *pb.OwnFile {
 	f := &pb.OwnFile{Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Mime: s.media.Mime, Bytes: s.media.Bytes}}
 	switch in := s.in.(type) {
 	case *pb.File:
-		f.Metadata.Kind, f.Name = pb.FileMetadata_DOCUMENT, in.Name
+		f.Metadata.Kind = pb.FileMetadata_DOCUMENT
+		f.Name = in.Name
 	case *pb.Link:
-		f.Metadata.Width, f.Metadata.Height, f.Metadata.Blur = in.Width, in.Height, in.Blur
+		f.Metadata.Width = in.Width
+		f.Metadata.Height = in.Height
+		f.Metadata.Blur = in.Blur
 	case *pb.Voice:
 		f.Metadata.Kind = pb.FileMetadata_AUDIO
 	case *pb.Video:
 		f.Metadata.Kind = pb.FileMetadata_VIDEO
 	case *pb.Image:
-		f.Metadata.Width, f.Metadata.Height, f.Metadata.Blur = in.Width, in.Height, in.Blur
+		f.Metadata.Width = in.Width
+		f.Metadata.Height = in.Height
+		f.Metadata.Blur = in.Blur
 	}
 	return f
 }

@@ -66,7 +66,8 @@ func MaskSpoilers(c *pb.Content) *pb.Content {
 	if !slices.ContainsFunc(text.GetEntities(), isSpoiler) {
 		return c
 	}
-	units, rest := utf16.Encode([]rune(text.Text)), slices.Clone(text.Entities)
+	units := utf16.Encode([]rune(text.Text))
+	rest := slices.Clone(text.Entities)
 	for _, s := range text.Entities {
 		if !isSpoiler(s) {
 			continue
@@ -79,7 +80,8 @@ func MaskSpoilers(c *pb.Content) *pb.Content {
 	}
 	c = c.CloneVT()
 	masked := TextOf(c)
-	masked.Text, masked.Entities = string(utf16.Decode(units)), rest
+	masked.Text = string(utf16.Decode(units))
+	masked.Entities = rest
 	c.SetCaption(masked) // For a caption, TextOf returns a copy.
 	return c
 }

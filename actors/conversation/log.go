@@ -124,7 +124,8 @@ func (h *hiddenSet) hides(seq uint64) bool {
 func (h *hiddenSet) read() {
 	h.loaded = true
 	for key := range Hidden.Scan(h.view, pb.HiddenMessageByMember(h.member)) {
-		if h.more = len(h.seqs) == maxCachedHidden; h.more {
+		h.more = len(h.seqs) == maxCachedHidden
+		if h.more {
 			return
 		}
 		if h.seqs == nil {
@@ -194,9 +195,12 @@ func SetReply(tx *entity.Tx, message *pb.MessageSent, to *pb.Reply) error {
 	if err != nil {
 		return err
 	}
-	message.ReplyTo, message.QuoteOffset, message.QuoteLength = to.Seq, to.QuoteOffset, to.QuoteLength
+	message.ReplyTo = to.Seq
+	message.QuoteOffset = to.QuoteOffset
+	message.QuoteLength = to.QuoteLength
 	if AllMayRead(tx, to.Seq) {
-		message.Replied, message.RepliedBy = replied, answered.By
+		message.Replied = replied
+		message.RepliedBy = answered.By
 	}
 	return nil
 }

@@ -47,7 +47,8 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 	if err := copyBotSettings(tx, users); err != nil {
 		return 0, err
 	}
-	seq, joinEvent := tx.Head().Seq, uint64(0)
+	seq := tx.Head().Seq
+	joinEvent := uint64(0)
 	switch {
 	case info.Large:
 	case int(info.Members) > largeAbove.Of(tx) && !info.Encrypted: // Every device must receive encrypted messages.
@@ -155,11 +156,16 @@ func activateMember(tx *entity.Tx, info *pb.Conversation, user string, role pb.R
 		}
 		from = tx.Head().Seq + 1 // Bots never see the history.
 	}
-	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
-	m.JoinedOrdinal, m.Expelled, m.How = tx.Head().Ordinal, false, how
+	m.Role = role
+	m.JoinedAt = tx.Now().UnixMilli()
+	m.Since = tx.Head().Seq
+	m.JoinedOrdinal = tx.Head().Ordinal
+	m.Expelled = false
+	m.How = how
 	m.ChatDeleted = m.ChatDeleted && info.Type == pb.Conversation_DIRECT // Rejoining lists a deleted group again.
 	m.Added = how == pb.Admission_ADDED && tx.Caller().Key() == ""
-	if m.AddedBy = 0; m.Added {
+	m.AddedBy = 0
+	if m.Added {
 		by, _ := Member(tx, tx.Caller().User)
 		m.AddedBy = by.GetNumber()
 	}
@@ -177,7 +183,9 @@ func editOrCreateMember(tx *entity.Tx, info *pb.Conversation, user string) (pb.M
 	m := Members.Edit(tx, key)
 	if m.Number == 0 {
 		info.NextNumber = max(1, info.NextNumber)
-		m.Number, m.UserId, m.Cleared = info.NextNumber, user, tx.Head().Seq
+		m.Number = info.NextNumber
+		m.UserId = user
+		m.Cleared = tx.Head().Seq
 		info.NextNumber++
 		Numbers.Put(tx, pb.MemberNumberKey{Member: m.Number}, &pb.MemberNumber{UserId: user, UserNumber: key.User})
 	}
@@ -257,7 +265,8 @@ func ClearMessages(tx *entity.Tx, user uint64) {
 // deactivateMember ends a membership at seq and notifies the user's entity.
 func deactivateMember(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) {
 	m := Members.Edit(tx, key)
-	if retainDenials(info, m); tx.Mutant(mutant.RestrictionLost) {
+	retainDenials(info, m)
+	if tx.Mutant(mutant.RestrictionLost) {
 		m.Restriction = nil
 	}
 	closeAt(m, seq)
@@ -274,7 +283,9 @@ func deactivateMember(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, se
 
 // closeAt turns m into a former member who can read up to seq.
 func closeAt(m *pb.Member, seq uint64) {
-	m.Role, m.Roles, m.Title = pb.Role_ROLE_UNSPECIFIED, nil, ""
+	m.Role = pb.Role_ROLE_UNSPECIFIED
+	m.Roles = nil
+	m.Title = ""
 	m.Readable[len(m.Readable)-1].Through = seq
 }
 
@@ -296,7 +307,8 @@ func ClosePage(tx *entity.Tx, after uint64) (last uint64, more bool) {
 	info := Info.Edit(tx)
 	most := MaxInvites.Of(tx)
 	for key := range CurrentMembers.ScanAfter(tx, nil, pb.CurrentMemberKey{User: after}) {
-		if more = most == 0; more {
+		more = most == 0
+		if more {
 			break
 		}
 		most--
@@ -316,7 +328,8 @@ func MembersAfter(v entity.Viewer, after uint64, limit int) (users []string, cur
 			return users, entity.Cursor(last)
 		}
 		m, _ := Members.Get(v, pb.MemberKey(key))
-		last, users = key.User, append(users, m.GetUserId())
+		last = key.User
+		users = append(users, m.GetUserId())
 	}
 	return users, ""
 }

@@ -44,7 +44,8 @@ const maxNotifiedModerators = 20
 func ModeratorsToNotify(v entity.Viewer, right pb.Right_Kind, except string) (they []*pb.Member) {
 	for m := range Moderators(v) {
 		if m.UserId != except && LocalRights(v, m).Has(right) {
-			if they = append(they, m); len(they) == maxNotifiedModerators {
+			they = append(they, m)
+			if len(they) == maxNotifiedModerators {
 				break
 			}
 		}

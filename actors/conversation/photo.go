@@ -11,7 +11,8 @@ func SetPhoto(tx *entity.Tx, ref string) error {
 	if ref == Of(tx).Photo {
 		return nil
 	}
-	if DropPhoto(tx); ref == "" {
+	DropPhoto(tx)
+	if ref == "" {
 		return nil
 	}
 	if !IsFile(ref) {
@@ -22,7 +23,8 @@ func SetPhoto(tx *entity.Tx, ref string) error {
 	}
 	me, _ := Member(tx, tx.Caller().User)
 	info := Info.Edit(tx)
-	info.Photo, info.PhotoBy = ref, me.GetNumber()
+	info.Photo = ref
+	info.PhotoBy = me.GetNumber()
 	Info.Put(tx, info)
 	tx.Continue(&pb.ReserveFilesRequest{Cover: ref})
 	return nil
@@ -35,7 +37,8 @@ func DropPhoto(tx *entity.Tx) {
 	}
 	info := Info.Edit(tx)
 	tx.Continue(&pb.ReserveFilesRequest{Cover: info.Photo, Ended: true})
-	info.Photo, info.PhotoBy = "", 0
+	info.Photo = ""
+	info.PhotoBy = 0
 	Info.Put(tx, info)
 }
 

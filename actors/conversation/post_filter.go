@@ -36,7 +36,8 @@ type visibilityClass struct {
 func NewPostFilter(v entity.Viewer, access *pb.PostAccessResponse) *PostFilter {
 	s := &PostFilter{reader: NewReader(v, v.Caller()), settings: map[uint64]*pb.PostSettings{}, loaded: map[uint64]bool{}, hidden: map[visibilityClass]bool{}}
 	if IsThread(v) && !v.Caller().IsTenant() {
-		if s.parent = access; access == nil || Of(v).GetDissolvedAt() != 0 {
+		s.parent = access
+		if access == nil || Of(v).GetDissolvedAt() != 0 {
 			s.parent = ParentPostAccess(v, v.Caller().User)
 		}
 	}
@@ -99,7 +100,8 @@ func SkipHiddenPosts(v *entity.View, before, span uint64) (next uint64, found bo
 		case before-seq > span || len(filter.hidden) == maxSkippedClasses:
 			next = seq
 		case !filter.Hides(seq, author) && !isRevokedBody(body):
-			next, found = seq, true
+			next = seq
+			found = true
 		}
 		return next == 0
 	})
@@ -112,7 +114,8 @@ func isRevokedBody(body []byte) bool {
 }
 
 func (s *PostFilter) classOf(seq uint64, author uint32) visibilityClass {
-	v, me := s.reader.v, s.reader.member
+	v := s.reader.v
+	me := s.reader.member
 	if IsThread(v) {
 		return visibilityClass{author: author}
 	}

@@ -116,7 +116,8 @@ func Publish(tx *entity.Tx, message *pb.MessageSent, readers *pb.Readers) (uint6
 
 // SetReaders validates a post's audience and stores it in row.
 func SetReaders(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) error {
-	info, kind := Of(v), cmp.Or(readers.Kind, pb.Readers_MEMBERS)
+	info := Of(v)
+	kind := cmp.Or(readers.Kind, pb.Readers_MEMBERS)
 	switch {
 	case !HasPosts(v):
 		return entity.ErrFieldInvalid.With("readers", "can be set only for posts in a tribe or on a page")
@@ -140,7 +141,8 @@ func SetReaders(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) erro
 	if kind != row.Kind {
 		row.OnWeb = kind == pb.Readers_PUBLIC && HasPublicPage(v)
 	}
-	row.Kind, row.Chosen = kind, nil
+	row.Kind = kind
+	row.Chosen = nil
 	for i, id := range readers.UserIds {
 		m, here := Member(v, id)
 		if !here {
@@ -256,7 +258,8 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 		return 0, true
 	}
 	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: e.Seq})
-	switch kind = row.GetKind(); {
+	kind = row.GetKind()
+	switch {
 	case r.who.IsAnonymous():
 		may = IsOnPublicPage(r.v, e) && !orphaned(e)
 	case !isCurrent(r.member):
@@ -265,7 +268,8 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	case kind <= pb.Readers_MEMBERS && Can(r.v, r.member, pb.Right_DELETE_MESSAGES):
 		return 0, true // Otherwise a block would hide a post from the moderators.
 	case kind <= pb.Readers_MEMBERS:
-		kind, may = pb.Readers_MEMBERS, true
+		kind = pb.Readers_MEMBERS
+		may = true
 	case kind == pb.Readers_CHOSEN:
 		may = e.By != "" && (slices.Contains(row.Chosen, r.member.Number) || entity.QueryMutant(r.v, mutant.PostForMore))
 	default:
@@ -348,7 +352,8 @@ func AskAuthor(v entity.Viewer, author, reader string, kind pb.Readers_Kind) *pb
 		allowed := false // A rejection denies access.
 		switch reply := answer.Reply.(type) {
 		case *pb.MayReadPostResponse:
-			decision, allowed = reply, reply.Yes
+			decision = reply
+			allowed = reply.Yes
 		case *pb.PersonStatusResponse:
 			allowed = !reply.Blocks && !(reply.Minor && decision.AdultsOnly)
 		case *pb.FollowingResponse:

@@ -53,7 +53,9 @@ func RequireReaderOrVisitor(v *entity.View) (*pb.Member, entity.ReadScope, error
 
 // visitorScope returns the messages from m's earlier memberships, plus the public messages.
 func visitorScope(v *entity.View, m *pb.Member) entity.ReadScope {
-	own, reader, from := membershipScope(v, m), NewReader(v, v.Caller()), Of(v).PublicFrom
+	own := membershipScope(v, m)
+	reader := NewReader(v, v.Caller())
+	from := Of(v).PublicFrom
 	if entity.QueryMutant(v, mutant.PrivatePastShown) {
 		from = 1
 	}

@@ -26,7 +26,8 @@ func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
 	if c.GetType() == nil {
 		return nil
 	}
-	fields, words := c.ProtoReflect(), PersistentText(c)
+	fields := c.ProtoReflect()
+	words := PersistentText(c)
 	if IsPoll(c) {
 		words, _, _ = strings.Cut(words, "\n1. ") // Drop the poll's options.
 	}
@@ -59,7 +60,8 @@ func PersistentText(c *pb.Content) string {
 func excerpt(text string) string {
 	left := maxQuoteChars
 	for i := range text {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			text = text[:i] + "…"
 			break
 		}

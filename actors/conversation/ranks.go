@@ -102,7 +102,8 @@ func NotifyRightsChanged(tx *entity.Tx, m *pb.Member) {
 // CustomRights returns a current member's effective rights, or nil if clients can derive them from the
 // member's rank and the conversation's permissions.
 func CustomRights(v entity.Viewer, m *pb.Member) *pb.MemberRights {
-	rights, restriction := RightsOf(v, m), RestrictionOf(v, m)
+	rights := RightsOf(v, m)
+	restriction := RestrictionOf(v, m)
 	if rights == RankRights(Of(v).GetPermissions(), m.Role)|defaultRights && restriction == nil {
 		return nil
 	}

@@ -12,7 +12,8 @@ import (
 func ScanIntervals(v *entity.View, scope entity.ReadScope, before uint64) iter.Seq[*entity.Event] {
 	return func(yield func(*entity.Event) bool) {
 		for _, in := range slices.Backward(scope.Intervals) {
-			start, more := before, true
+			start := before
+			more := true
 			if in.Through != 0 {
 				start = min(before, in.Through+1)
 			}

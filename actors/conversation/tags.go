@@ -20,7 +20,8 @@ const (
 // tags, so that callers can detect an excess.
 func NormalizeTags(given []string) (tags []string) {
 	for _, tag := range given {
-		if tag = strings.ToLower(strings.Join(strings.Fields(tag), " ")); !slices.Contains(tags, tag) && len(tags) <= MaxTags {
+		tag = strings.ToLower(strings.Join(strings.Fields(tag), " "))
+		if !slices.Contains(tags, tag) && len(tags) <= MaxTags {
 			tags = append(tags, tag)
 		}
 	}

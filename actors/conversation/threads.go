@@ -73,7 +73,8 @@ func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 		}
 		info := Info.Edit(tx)
 		key, row := editOrCreateMember(tx, info, me.UserId)
-		row.Readable, me.Number = []*pb.Interval{{From: 1, Through: 1}}, row.Number
+		row.Readable = []*pb.Interval{{From: 1, Through: 1}}
+		me.Number = row.Number
 		Members.Put(tx, key, row)
 		info.LatestFrom = 1
 		Info.Put(tx, info)

@@ -141,7 +141,8 @@ func advance(tx *entity.Tx, m *pb.Member, row *pb.ReadMarker, to Position) {
 // Unread returns the number of unread messages of a current member, and how many of them
 // mention the member, each up to MaxUnread. read is the result of ReadPosition.
 func Unread(v *entity.View, m *pb.Member, read Position) (unread, mentions uint32) {
-	after, head := max(read.Ordinal, m.HiddenOrdinal), v.Head().Ordinal
+	after := max(read.Ordinal, m.HiddenOrdinal)
+	head := v.Head().Ordinal
 	if after >= head {
 		return 0, 0
 	}
@@ -182,7 +183,8 @@ func markKey(member uint32, what mark, block uint64) pb.MessageBitmapKey {
 func setMark(tx *entity.Tx, member uint32, what mark, ordinal uint64, on bool) {
 	key := markKey(member, what, ordinal/markBlock)
 	row := bitmaps.Edit(tx, key)
-	at, bit := int(ordinal%markBlock/8), byte(1)<<(ordinal%8)
+	at := int(ordinal % markBlock / 8)
+	bit := byte(1) << (ordinal % 8)
 	for len(row.Bits) <= at {
 		row.Bits = append(row.Bits, 0)
 	}
@@ -207,7 +209,8 @@ type marks map[uint64]*[markBlock / 8]byte
 // readMarks loads a member's bitmap blocks that overlap (after, through] into gone and mentioned. Member 0
 // selects the shared bitmaps. A single scan covers both sets, because most members have no rows.
 func readMarks(v *entity.View, member uint32, after, through uint64, gone, mentioned marks) {
-	first, last := (after+1)/markBlock, through/markBlock
+	first := (after + 1) / markBlock
+	last := through / markBlock
 	for key, row := range bitmaps.ScanRange(v, markKey(member, markGone, first), pb.MessageBitmapKey{Member: member + 1}) {
 		switch {
 		case key.Block < first || key.Block > last:
@@ -236,7 +239,8 @@ func (s marks) has(ordinal uint64) bool {
 // count returns the number of ordinals in (after, through] that are in s and not in but.
 func (s marks) count(after, through uint64, but marks) (n uint64) {
 	for block := range s {
-		first, last := max(block*markBlock, after+1), min(block*markBlock+markBlock-1, through)
+		first := max(block*markBlock, after+1)
+		last := min(block*markBlock+markBlock-1, through)
 		for ordinal := first; ordinal <= last; ordinal++ {
 			if s.has(ordinal) && !but.has(ordinal) {
 				n++

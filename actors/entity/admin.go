@@ -25,9 +25,11 @@ func (r *Registry) Browse(rows Reader, ref Ref, pol *policy.Policy, look func(v 
 // EntitiesAfter returns up to limit entities that follow last in key order and share its tenant and kind.
 // If last.ID is zero, it starts at the beginning.
 func EntitiesAfter(rows Reader, last Ref, limit int) (next []Ref, err error) {
-	shard, place := uint16(0), ""
+	shard := uint16(0)
+	place := ""
 	if last.ID != 0 {
-		shard, place = last.Shard(), string(prefixEnd(refKey(nil, last)))
+		shard = last.Shard()
+		place = string(prefixEnd(refKey(nil, last)))
 	}
 	for ; shard < Shards && len(next) < limit && err == nil; shard++ {
 		first := refKey(nil, Ref{last.Tenant, last.Kind, 0})
@@ -71,7 +73,8 @@ func (c *TableStats) Count(rows Reader, limit int) error {
 		limit--
 		return limit > 0
 	})
-	if c.Done = err == nil && limit > 0; c.Done {
+	c.Done = err == nil && limit > 0
+	if c.Done {
 		c.advanceTo(Shards)
 	}
 	return err
@@ -165,7 +168,8 @@ func (s *dumper) row(place Key, val []byte) DumpedRow {
 	number, key, _ := splitTable(place, 0)
 	t, known := s.reg.tables[number]
 	if !known {
-		shown.Table, shown.Fault = fmt.Sprintf("%#x", number), "table is unknown to this version"
+		shown.Table = fmt.Sprintf("%#x", number)
+		shown.Fault = "table is unknown to this version"
 		return shown
 	}
 	shown.Table = string(t.Descriptor().Name())

@@ -47,7 +47,8 @@ func AskAll[Resp proto.Message, Req Message](viewer Viewer, reqs []Req) []Answer
 	var open askAbort
 	for i, req := range reqs {
 		q := v.ask(req)
-		if all[i] = answerOf[Resp](q); !q.answered {
+		all[i] = answerOf[Resp](q)
+		if !q.answered {
 			open = append(open, q)
 		}
 	}
@@ -117,7 +118,9 @@ type PendingAsk struct {
 
 // Answer records the query's reply or error.
 func (q *PendingAsk) Answer(reply proto.Message, err *Error) {
-	if q.err, q.answered = err, true; err == nil {
+	q.err = err
+	q.answered = true
+	if err == nil {
 		q.reply = reply
 	}
 }
@@ -200,7 +203,8 @@ func (q *queryState) chargeAsk() {
 }
 
 func (q *queryState) spendAsks(n int) {
-	if q.asks -= n; q.asks < 0 {
+	q.asks -= n
+	if q.asks < 0 {
 		panic(limitExceeded{"queries asked"})
 	}
 }
@@ -286,7 +290,8 @@ func (r *Registry) Answer(rows Reader, questions []*PendingAsk, env Env) (out Ou
 		return Outcome{}
 	}
 	v := r.query(rows, Ref{}, questions[0].Caller, env.Policy)
-	v.now, v.query.Env = env.Now, env
+	v.now = env.Now
+	v.query.Env = env
 	Each(v, questions, func(q *PendingAsk) struct{} {
 		said := v.askAndWait(q.Req)
 		q.Answer(said.reply, said.err)

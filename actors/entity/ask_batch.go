@@ -105,7 +105,8 @@ func (s *queryState) enqueue(q *PendingAsk) {
 	if s.queue == nil {
 		s.queue = &askQueue{index: map[queueKey]int{}}
 	}
-	q.key, s.branch.asked = q.encodeCall(), true
+	q.key = q.encodeCall()
+	s.branch.asked = true
 	key := queueKey{q.key, q.unlimited}
 	if i, ok := s.queue.index[key]; ok {
 		s.queue.groups[i] = append(s.queue.groups[i], q)
@@ -132,7 +133,8 @@ func (v *View) sendBatches() {
 		store := v.reg.stores.StoreOf(to.Shard())
 		i := slices.IndexFunc(batches, func(b *Batch) bool { return b.Store == store })
 		if i < 0 {
-			i, batches = len(batches), append(batches, &Batch{Store: store, Tenant: to.Tenant})
+			i = len(batches)
+			batches = append(batches, &Batch{Store: store, Tenant: to.Tenant})
 		}
 		batches[i].asks = append(batches[i].asks, group)
 	}

@@ -37,7 +37,8 @@ func (v *View) checkLoop() {
 	var site askSite
 	depth := runtime.Callers(1, site[:])
 	b := &v.query.branch
-	if b.asked = false; slices.Contains(b.sites, site) {
+	b.asked = false
+	if slices.Contains(b.sites, site) {
 		v.reg.reportLoop(formatStack(site[:depth]))
 		return
 	}
@@ -67,7 +68,8 @@ func formatStack(stack []uintptr) string {
 			lines = append(lines, fmt.Sprintf("%s:%d %s", f.File, f.Line, name))
 			continue
 		}
-		if inside = len(lines); strings.HasPrefix(name, "entity.(*Registry).") {
+		inside = len(lines)
+		if strings.HasPrefix(name, "entity.(*Registry).") {
 			break
 		}
 	}

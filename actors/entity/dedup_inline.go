@@ -147,7 +147,8 @@ func interpolationSearch(packed []uint64, fingerprint uint32) int {
 		low, high = max(0, low-step), low-1
 	}
 	for step := searchStep; high < len(packed) && packed[high] < pack(fingerprint, 0); step *= 2 {
-		low, high = high+1, min(len(packed), high+step)
+		low = high + 1
+		high = min(len(packed), high+step)
 	}
 	i, _ := slices.BinarySearch(packed[low:high], pack(fingerprint, 0))
 	return low + i
@@ -241,8 +242,10 @@ func (a *replyIndex) list(segment uint64, oldest uint32) (l segmentList, request
 		return l, nil
 	}
 	a.lists = append(a.lists, l)
-	if a.recent = merge(a.recent, packed); len(a.recent) > maxRecent {
-		a.old, a.recent = merge(a.old, a.recent), nil
+	a.recent = merge(a.recent, packed)
+	if len(a.recent) > maxRecent {
+		a.old = merge(a.old, a.recent)
+		a.recent = nil
 	}
 	return l, requests
 }
@@ -250,7 +253,8 @@ func (a *replyIndex) list(segment uint64, oldest uint32) (l segmentList, request
 // merge inserts the values of more into sorted, preserving the order.
 func merge(sorted, more []uint64) []uint64 {
 	slices.Sort(more)
-	i, j := len(sorted)-1, len(more)-1
+	i := len(sorted) - 1
+	j := len(more) - 1
 	sorted = append(sorted, more...)
 	for at := len(sorted) - 1; j >= 0; at-- {
 		if i >= 0 && sorted[i] > more[j] {

@@ -18,7 +18,8 @@ func TestInlineReply_NeedsNoRow(t *testing.T) {
 	const messages = 5000 // More than are kept apart in memory.
 	for i := range messages {
 		out := w.request(ann, fmt.Sprint(i), Say("x"))
-		if wantNew(t, "a message", out); i > 0 && i%entity.SegmentEvents != entity.SegmentEvents-1 && len(out.Writes) > 1 {
+		wantNew(t, "a message", out)
+		if i > 0 && i%entity.SegmentEvents != entity.SegmentEvents-1 && len(out.Writes) > 1 {
 			t.Fatalf("message %d takes %d rows", i+1, len(out.Writes))
 		}
 	}
@@ -96,7 +97,8 @@ func TestInlineReply_OutlivesItsEvent(t *testing.T) {
 	wantNew(t, "old", w.request(ann, "r", Say("x")))
 	w.must(Say("y"))
 	w.env.Now = w.env.Now.AddDate(0, 0, 3)
-	if w.must(DropEvents(1, 1)); w.rows(one, requestTable) != 0 {
+	w.must(DropEvents(1, 1))
+	if w.rows(one, requestTable) != 0 {
 		t.Error("a request that is past the window gets a row")
 	}
 }

@@ -175,7 +175,9 @@ func TestDedup_ExpiresAfterWindow(t *testing.T) {
 // Rule 9: old ids go in ranges, and the store stops growing.
 func TestDedup_StoreStopsGrowing(t *testing.T) {
 	w := newFixture(t)
-	start, limit, ranges := w.env.Now, 0, 0
+	start := w.env.Now
+	limit := 0
+	ranges := 0
 	for hour := range 24 * 7 * 3 {
 		w.env.Now = start.Add(time.Duration(hour) * time.Hour)
 		if hour%50 == 0 {
@@ -293,7 +295,8 @@ func TestDedup_HandlesHeavySender(t *testing.T) {
 func TestDedup_CacheIsBounded(t *testing.T) {
 	w := newFixture(t)
 	wantNew(t, "first", w.request(ann, "first", Add("a")))
-	limit, m := 0, w.memory(one)
+	limit := 0
+	m := w.memory(one)
 	for i := range 2 * entity.MaxRequestBytes / entity.RequestBytes {
 		// They reach no store, which would take most of the time.
 		c := w.call(ann, &DoRequest{CounterId: 1, RequestId: fmt.Sprint(i), Acts: []*Act{Now()}})

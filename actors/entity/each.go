@@ -30,7 +30,10 @@ func Each[T, R any](viewer Viewer, items []T, fn func(T) R) []R {
 
 // Together is like Each, for independent functions that store their own results.
 func Together(v Viewer, fns ...func()) {
-	Each(v, fns, func(fn func()) struct{} { fn(); return struct{}{} })
+	Each(v, fns, func(fn func()) struct{} {
+		fn()
+		return struct{}{}
+	})
 }
 
 // A branch is the state of one sequential part of a call: the handler itself, or one call of Each's
@@ -54,7 +57,8 @@ func (v *View) collectAsks(n int, run func(i int)) {
 		q.branch = branch{unlimited: outer.unlimited}
 		for _, ask := range catchAsks(func() { run(i) }) {
 			if !keys[ask.key] {
-				keys[ask.key], open = true, append(open, ask)
+				keys[ask.key] = true
+				open = append(open, ask)
 			} else if !ask.unlimited {
 				q.asks++ // Once there is an answer, the feature's cache may avoid the duplicate.
 			}
@@ -101,7 +105,8 @@ func (v *View) interleave(n int, run func(i int)) {
 			run(i)
 		}
 		if !c.resume() {
-			waiting, c = append(waiting, c), nil
+			waiting = append(waiting, c)
+			c = nil
 		}
 	}
 	q.branch = outer

@@ -20,7 +20,8 @@ type loopback struct {
 func (l *loopback) StoreOf(uint16) int { return 0 }
 
 func (l *loopback) Exchange(batches []*entity.Batch) error {
-	if l.trips++; l.trips == l.failAt {
+	l.trips++
+	if l.trips == l.failAt {
 		return errors.New("unreachable")
 	}
 	for _, b := range batches {
@@ -100,7 +101,8 @@ func TestEach_UnreachableStoreAbortsAllBranches(t *testing.T) {
 				return true
 			})
 		})
-		if wantCode(t, out.Err, entity.Overloaded); unwound != 2 {
+		wantCode(t, out.Err, entity.Overloaded)
+		if unwound != 2 {
 			t.Errorf("%d branches ended, want 2", unwound)
 		}
 	}
@@ -115,7 +117,8 @@ func TestEach_PanicKeepsItsStack(t *testing.T) {
 		t.Errorf("Panic = %q, want the stack of the branch", out.Panic)
 	}
 	out = l.query(func(v *entity.View) { askActs(v, &Act{What: &Act_Panic{Panic: "bug"}}) })
-	if wantCode(t, out.Err, entity.Internal); out.Fault == nil {
+	wantCode(t, out.Err, entity.Internal)
+	if out.Fault == nil {
 		t.Error("a panic on another store is not a fault, so a tell would not be retried")
 	}
 }
@@ -124,7 +127,12 @@ func buggyBranch() { panic("bug") }
 
 func TestEach_LimitsAreTheSameOnSeveralStores(t *testing.T) {
 	unlimited := func(v *entity.View) func() {
-		return func() { v.Unlimited(func() { askSum(v, 7); askActs(v, Ask(2), Ask(3), Ask(4), Ask(5)) }) }
+		return func() {
+			v.Unlimited(func() {
+				askSum(v, 7)
+				askActs(v, Ask(2), Ask(3), Ask(4), Ask(5))
+			})
+		}
 	}
 	readRows := func(v *entity.View) {
 		for range 20 {
@@ -137,12 +145,30 @@ func TestEach_LimitsAreTheSameOnSeveralStores(t *testing.T) {
 	}{
 		{"within the budget", "", func(v *entity.View) { askActs(v, Ask(2), Ask(3)) }},
 		{"nested asks", "queries asked", func(v *entity.View) { askActs(v, Ask(2), Ask(3), Ask(4)) }},
-		{"after nested asks", "queries asked", func(v *entity.View) { askActs(v, Ask(2), Ask(3)); askSum(v, 4) }},
+		{"after nested asks", "queries asked", func(v *entity.View) {
+			askActs(v, Ask(2), Ask(3))
+			askSum(v, 4)
+		}},
 		{"unlimited asks", "", func(v *entity.View) { entity.Together(v, unlimited(v), func() { askSum(v, 6) }) }},
-		{"unlimited rows", "", func(v *entity.View) { v.Unlimited(func() { entity.Together(v, func() { askSum(v, 6); readRows(v) }) }) }},
+		{"unlimited rows", "", func(v *entity.View) {
+			v.Unlimited(func() {
+				entity.Together(v, func() {
+					askSum(v, 6)
+					readRows(v)
+				})
+			})
+		}},
 		{"asks of another branch", "queries asked", func(v *entity.View) { entity.Together(v, unlimited(v), func() { askActs(v, Ask(2), Ask(3), Ask(4)) }) }},
-		{"rows of another branch", "rows read", func(v *entity.View) { entity.Together(v, unlimited(v), func() { askSum(v, 6); readRows(v) }) }},
-		{"after unlimited branches", "rows read", func(v *entity.View) { entity.Together(v, unlimited(v), unlimited(v)); readRows(v) }},
+		{"rows of another branch", "rows read", func(v *entity.View) {
+			entity.Together(v, unlimited(v), func() {
+				askSum(v, 6)
+				readRows(v)
+			})
+		}},
+		{"after unlimited branches", "rows read", func(v *entity.View) {
+			entity.Together(v, unlimited(v), unlimited(v))
+			readRows(v)
+		}},
 	}
 	l := newLoopback(t)
 	entity.QueryAsks.Set(&l.policy, 3)

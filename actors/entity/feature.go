@@ -118,7 +118,8 @@ func AfterCommands(hookFor func(*Method) (CommandHook, error)) Part {
 func (r *Registry) addCommandHooks(hookFor func(*Method) (CommandHook, error)) (errs []error) {
 	for _, m := range r.methods(func(m *Method) bool { return m.command != nil }) {
 		hook, err := hookFor(m)
-		if errs = append(errs, err); hook == nil {
+		errs = append(errs, err)
+		if hook == nil {
 			continue
 		}
 		handler := m.command

@@ -62,7 +62,8 @@ func (emptyRow) Scan(lower, _ []byte, _ bool, yield func(key, val []byte) bool) 
 }
 
 func TestMemory_EmptyRowSurvivesScan(t *testing.T) {
-	m, key := NewMemory(Ref{}, func() (Reader, func()) { return emptyRow{}, func() {} }), []byte("key")
+	m := NewMemory(Ref{}, func() (Reader, func()) { return emptyRow{}, func() {} })
+	key := []byte("key")
 	m.scanOverlay(key, nil, false, map[string]*slot{}, nil, func([]byte, *slot) bool { return true })
 	if m.get(key).val == nil {
 		t.Error("the row does not exist, want it to")

@@ -41,7 +41,8 @@ func (r *Registry) Indexer() *Consumer {
 
 // AddToDelta adds an event to the delta.
 func (r *Registry) AddToDelta(delta *IndexDelta, e JournalEntry) {
-	if delta.Last = max(delta.Last, e.Seq); r.events.byNumber[e.Type].Class != pb.Class_HISTORY {
+	delta.Last = max(delta.Last, e.Seq)
+	if r.events.byNumber[e.Type].Class != pb.Class_HISTORY {
 		delta.Changes = append(delta.Changes, e.Seq)
 	}
 }
@@ -51,14 +52,17 @@ func (r *Registry) AddToDelta(delta *IndexDelta, e JournalEntry) {
 func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, delta *IndexDelta) (writes []Write, more bool, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
-			writes, more, fault = []Write{Unindex(ref)}, false, page.Fault
+			writes = []Write{Unindex(ref)}
+			more = false
+			fault = page.Fault
 		}
 	}()
 	v := &View{ref: ref, caller: Caller{Tenant: ref.Tenant}, reg: r, rows: &queryCache{Reader: rows}, budget: math.MaxInt, query: &queryState{Env: Env{Index: index}}}
 	writes, more = ix.Update(v, delta)
 	for i := range writes {
 		w := &writes[i]
-		if w.Key = v.indexKey(w.Key); w.End != nil {
+		w.Key = v.indexKey(w.Key)
+		if w.End != nil {
 			w.End = v.indexKey(w.End)
 		}
 	}
@@ -139,7 +143,8 @@ func Unindex(ref Ref) Write { return Write{Key: refKey(nil, ref), End: prefixEnd
 // logs remain.
 func NextLog(rows Reader, from Key) (ref Ref, next Key, err error) {
 	err = ReadLogs(rows, from, func(_ Key, e JournalEntry) bool {
-		ref, next = e.Ref, logKey(nil, e.Ref, math.MaxUint64)
+		ref = e.Ref
+		next = logKey(nil, e.Ref, math.MaxUint64)
 		return false
 	})
 	return ref, next, err

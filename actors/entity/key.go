@@ -75,7 +75,8 @@ func rowKey(b []byte, r Ref, table uint32, k Key) []byte {
 func prefixEnd(prefix []byte) []byte {
 	end := append([]byte(nil), prefix...)
 	for i := len(end) - 1; i >= 0; i-- {
-		if end[i]++; end[i] != 0 {
+		end[i]++
+		if end[i] != 0 {
 			return end[:i+1]
 		}
 	}
@@ -130,7 +131,8 @@ func keyParts(t *pb.Table, k Key) []KeyPart {
 	parts := make([]KeyPart, len(t.Key))
 	for i, name := range keyNames(t) {
 		n := partBytes(t.Key[i], k)
-		parts[i], k = KeyPart{name, formatKeyPart(t.Key[i], k[:n])}, k[n:]
+		parts[i] = KeyPart{name, formatKeyPart(t.Key[i], k[:n])}
+		k = k[n:]
 	}
 	return parts
 }
@@ -152,7 +154,8 @@ func partBytes(p pb.Table_Part, k Key) int {
 	case pb.Table_REST:
 		return len(k)
 	case pb.Table_TEXT:
-		if size = bytes.IndexByte(k, 0) + 1; size == 0 {
+		size = bytes.IndexByte(k, 0) + 1
+		if size == 0 {
 			return -1
 		}
 	case pb.Table_MEMBER, pb.Table_HOUR, pb.Table_SMALL:

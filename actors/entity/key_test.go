@@ -108,7 +108,8 @@ func FuzzKeysSortAsTheirParts(f *testing.F) {
 		if s != a3 || n != a1 || m != a2 || len(rest) > 0 {
 			t.Errorf("%x is read as %q %d %d %x", a, s, n, m, rest)
 		}
-		ta, tb = ta&0x7FFF, tb&0x7FFF
+		ta = ta & 0x7FFF
+		tb = tb & 0x7FFF
 		ref := entity.Conversation(1, 1)
 		if got, want := bytes.Compare(entity.RowKey(ref, ta, nil), entity.RowKey(ref, tb, nil)), cmp.Compare(ta, tb); got != want {
 			t.Errorf("table %#x sorts %d to %#x, want %d", ta, got, tb, want)

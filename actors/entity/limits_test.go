@@ -48,7 +48,8 @@ func TestLimits_DefaultToProfileValue(t *testing.T) {
 
 func TestLimits_ReadDoesNotAllocate(t *testing.T) {
 	p, _ := policy.Profile("dev")
-	v, sum := &View{policy: &p}, 0
+	v := &View{policy: &p}
+	sum := 0
 	if n := testing.AllocsPerRun(100, func() { sum += StepReads.Of(v) }); n != 0 || sum == 0 {
 		t.Errorf("it makes %v allocations", n)
 	}

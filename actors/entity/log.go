@@ -128,7 +128,9 @@ func readHead(r Reader, ref Ref) (h Head, last eventRow, err error) {
 			err = fmt.Errorf("event %d of %s: %w", h.Seq, ref, err)
 			return false
 		}
-		h.Ordinal, h.Message, h.At = hd.ordinal, hd.prev, hd.at
+		h.Ordinal = hd.ordinal
+		h.Message = hd.prev
+		h.At = hd.at
 		last = eventRow{seq: h.Seq, val: bytes.Clone(val)}
 		if hd.class == pb.Class_HISTORY {
 			h.Message = h.Seq
@@ -181,12 +183,14 @@ const maxAuthoredBytes = 1 << 20
 // MessagesBy returns the seqs of an author's messages in [from, through], oldest first, and the last seq
 // scanned. It stops after limit matches or maxAuthoredBytes. It does not decode bodies.
 func (v *View) MessagesBy(author uint32, from, through uint64, limit int) (seqs []uint64, reached uint64) {
-	bytes, reached := 0, through
+	bytes := 0
+	reached = through
 	v.eventRows(from, through, false, func(row eventRow) bool {
 		if h := v.header(row); h.by == author && h.class == pb.Class_HISTORY {
 			seqs = append(seqs, row.seq)
 		}
-		if bytes += len(row.val); len(seqs) == limit || bytes >= maxAuthoredBytes {
+		bytes += len(row.val)
+		if len(seqs) == limit || bytes >= maxAuthoredBytes {
 			reached = row.seq
 		}
 		return row.seq < reached
@@ -218,11 +222,13 @@ func (v *View) eventRows(from, through uint64, reverse bool, yield func(eventRow
 	}
 	if v.tx == nil && reverse && v.Head().Seq == through {
 		v.charge(1)
-		if through--; !yield(v.readLast().last) || from > through {
+		through--
+		if !yield(v.readLast().last) || from > through {
 			return
 		}
 	}
-	lower, upper := logKey(nil, v.ref, from), append(logKey(nil, v.ref, through), 0)
+	lower := logKey(nil, v.ref, from)
+	upper := append(logKey(nil, v.ref, through), 0)
 	if v.tx == nil {
 		err := v.reader().Scan(lower, upper, reverse, func(key, val []byte) bool {
 			v.charge(1)
@@ -280,7 +286,8 @@ func (v *View) MessagesBefore(seq uint64, yield func(*Event) bool) {
 
 func (v *View) messagesBefore(seq uint64, yield func(eventRow, header) bool) {
 	for seq > 1 {
-		changes, next := 0, uint64(0)
+		changes := 0
+		next := uint64(0)
 		v.eventRows(1, seq-1, true, func(row eventRow) bool {
 			h := v.header(row)
 			if h.class != pb.Class_HISTORY {
@@ -288,7 +295,8 @@ func (v *View) messagesBefore(seq uint64, yield func(eventRow, header) bool) {
 				next = h.prev + 1
 				return changes < skipChanges
 			}
-			changes, next = 0, 0
+			changes = 0
+			next = 0
 			return yield(row, h)
 		})
 		if changes < skipChanges {
@@ -306,12 +314,14 @@ func (v *View) MessagesAfter(seq uint64, yield func(*Event) bool) {
 func (v *View) messagesAfter(seq uint64, yield func(eventRow, header) bool) {
 	head := v.Head()
 	for seq < head.Seq {
-		changes, last := 0, header{}
+		changes := 0
+		last := header{}
 		v.eventRows(seq+1, head.Seq, false, func(row eventRow) bool {
 			h := v.header(row)
 			if h.class != pb.Class_HISTORY {
 				changes++
-				seq, last = row.seq, h
+				seq = row.seq
+				last = h
 				return changes < skipChanges
 			}
 			changes = 0
@@ -329,9 +339,11 @@ func (v *View) messagesAfter(seq uint64, yield func(eventRow, header) bool) {
 func (v *View) lastOf(ordinal, from, through uint64) uint64 {
 	for from+1 < through {
 		middle := from + (through-from)/2
-		at, h := through, header{}
+		at := through
+		h := header{}
 		v.walk(middle, through-1, func(seq uint64, found *header) bool {
-			at, h = seq, *found
+			at = seq
+			h = *found
 			return false
 		})
 		if at == through || h.ordinal > ordinal {
@@ -420,7 +432,8 @@ const maxHidden = 128
 func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Policy, after uint64, limit int) (page Page) {
 	defer func() { page = recovered(recover(), page) }()
 	v := r.query(rows, ref, viewer, pol)
-	head, scope := v.Head(), v.ReadScope(viewer)
+	head := v.Head()
+	scope := v.ReadScope(viewer)
 	if scope.SignalsOnly {
 		return Page{Through: after}
 	}
@@ -431,7 +444,8 @@ func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Polic
 	p := pageBuilder{View: v, scope: scope, limit: max(1, limit), page: Page{Through: after}}
 	if scope.Hidden != nil {
 		p.scope.Hidden = func(seq uint64) (hidden bool) { // Also called for edited and quoted messages.
-			if hidden = scope.Hidden(seq); hidden {
+			hidden = scope.Hidden(seq)
+			if hidden {
 				p.page.Hidden++
 			}
 			return hidden
@@ -439,7 +453,8 @@ func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Polic
 	}
 	p.last = p.scope.Last(head.Seq)
 	for _, in := range p.scope.Intervals {
-		from, through := max(in.From, p.page.Through+1), p.last
+		from := max(in.From, p.page.Through+1)
+		through := p.last
 		if in.Through != 0 {
 			through = min(in.Through, p.last)
 		}
@@ -545,7 +560,8 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, pol *policy.Pol
 	}
 	p.Head, p.Since, p.Revision, p.PushToMembers = scope.Last(v.Head().Seq), scope.Since, v.lastRevision(), v.pushToMembers()
 	if scope.SignalsOnly {
-		p.Head, p.RoomAccess = 0, scope.RoomAccess
+		p.Head = 0
+		p.RoomAccess = scope.RoomAccess
 	}
 	p.Floor = min(v.Floor(), p.Head+1) // Do not reveal later events to former members.
 	p.Ended = scope.Intervals[len(scope.Intervals)-1].Through != 0

@@ -49,18 +49,22 @@ const (
 // than until, or zeros if there is none. Times are Unix milliseconds. It does not decode bodies.
 func (v *View) LastUntil(before uint64, until int64) (seq uint64, at int64) {
 	head := v.Head()
-	if at = v.eventTime(head.Seq, head.At); head.Message == head.Seq && head.Seq < before && at <= until {
+	at = v.eventTime(head.Seq, head.At)
+	if head.Message == head.Seq && head.Seq < before && at <= until {
 		return head.Seq, at
 	}
 	left := linearScanLimit
 	look := func(row eventRow, h header) bool {
-		if at, before = v.eventTime(row.seq, h.at), row.seq; at <= until {
+		at = v.eventTime(row.seq, h.at)
+		before = row.seq
+		if at <= until {
 			seq = row.seq
 		}
 		left--
 		return seq == 0 && left > 0
 	}
-	if v.messagesBefore(min(before, head.Message+1), look); seq == 0 && left == 0 {
+	v.messagesBefore(min(before, head.Message+1), look)
+	if seq == 0 && left == 0 {
 		left = scanLimitAfterGallop
 		v.messagesBefore(v.gallopBack(before, until), look)
 	}

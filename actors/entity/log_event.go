@@ -291,14 +291,16 @@ func parseInlineReply(row []byte) (a inlineReply, ok bool) {
 	if n > len(row)-replyTrailerBytes-classOffset-1 {
 		return a, false
 	}
-	a.request, a.fingerprint = binary.LittleEndian.Uint32(end), binary.LittleEndian.Uint64(end[4:])
+	a.request = binary.LittleEndian.Uint32(end)
+	a.fingerprint = binary.LittleEndian.Uint64(end[4:])
 	a.reply = row[len(row)-replyTrailerBytes-n : len(row)-replyTrailerBytes]
 	return a, true
 }
 
 // appendMessage encodes m directly onto the end of b.
 func appendMessage(b []byte, m Message) ([]byte, error) {
-	start, n := len(b), m.SizeVT()
+	start := len(b)
+	n := m.SizeVT()
 	b = slices.Grow(b, n)[:start+n]
 	_, err := m.MarshalToSizedBufferVT(b[start:])
 	return b, err
@@ -327,14 +329,19 @@ func parseEvent(seq uint64, val []byte) (h header, body []byte, err error) {
 		if n <= 0 || n > 1 && rest[n-1] == 0 {
 			return h, nil, errEventRow
 		}
-		fields[i], rest = v, rest[n:]
+		fields[i] = v
+		rest = rest[n:]
 	}
 	distance := fields[2]
 	if distance == 0 || distance > seq || fields[0] > math.MaxUint32 || fields[4] > math.MaxUint32 {
 		return h, nil, errEventRow
 	}
-	h.number, h.ordinal, h.prev = uint32(fields[0]), fields[1], seq-distance
-	h.at, h.by, h.keyID = int64(fields[3]), uint32(fields[4]), fields[5]
+	h.number = uint32(fields[0])
+	h.ordinal = fields[1]
+	h.prev = seq - distance
+	h.at = int64(fields[3])
+	h.by = uint32(fields[4])
+	h.keyID = fields[5]
 	return h, rest, nil
 }
 

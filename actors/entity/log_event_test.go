@@ -68,18 +68,30 @@ func FuzzParseEvent(f *testing.F) {
 func TestEventRow_RejectsDamagedRow(t *testing.T) {
 	whole := entity.AppendEvent(7, entity.Header{Class: pb.Class_HISTORY, Number: 0x7000, Ordinal: 1, At: 1}, nil)
 	for name, damage := range map[string]func(row []byte) []byte{
-		"empty":               func([]byte) []byte { return nil },
-		"a newer format":      func(row []byte) []byte { row[0] = 3; return row },
+		"empty": func([]byte) []byte { return nil },
+		"a newer format": func(row []byte) []byte {
+			row[0] = 3
+			return row
+		},
 		"cut in the revision": func(row []byte) []byte { return row[:5] },
 		"cut in the header":   func(row []byte) []byte { return row[:12] },
 		"cut at its end":      func(row []byte) []byte { return row[:len(row)-1] },
-		"no such answer":      func(row []byte) []byte { row[9] |= 0x80; return row },
+		"no such answer": func(row []byte) []byte {
+			row[9] |= 0x80
+			return row
+		},
 		"an answer too long": func(row []byte) []byte {
 			row[9] |= 0x80
 			return append(row, append(make([]byte, 12), byte(len(row)))...)
 		},
-		"its own prev":    func(row []byte) []byte { row[14] = 0; return row },
-		"prev below zero": func(row []byte) []byte { row[14] = 8; return row },
+		"its own prev": func(row []byte) []byte {
+			row[14] = 0
+			return row
+		},
+		"prev below zero": func(row []byte) []byte {
+			row[14] = 8
+			return row
+		},
 		"a long number":   func(row []byte) []byte { return append(append(row[:10:10], 0x80, 0x80, 0x80, 0x80, 0x10), row[13:]...) },
 		"a long signer":   func(row []byte) []byte { return append(append(row[:16:16], 0x80, 0x80, 0x80, 0x80, 0x10), row[17:]...) },
 		"a padded varint": func(row []byte) []byte { return append(append(row[:10:10], 0x80, 0xe0, 0x81, 0x00), row[13:]...) },
@@ -166,7 +178,10 @@ func (w *fixture) rewind(seq uint64) {
 func TestEventRow_DamagedHeaderIsFault(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("a"), Say("b"))
-	w.damage(2, func(row []byte) []byte { row[0] = 99; return row })
+	w.damage(2, func(row []byte) []byte {
+		row[0] = 99
+		return row
+	})
 	page := w.replay(ann, 0, 10)
 	wantCode(t, page.Err, entity.Internal)
 	if page.Fault == nil || !strings.Contains(page.Fault.Error(), "event 2 of 1/CONVERSATION/1") || len(page.Events) > 0 {

@@ -11,7 +11,8 @@ func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64
 	if head := v.Head(); head.Ordinal <= through { // Search from the end: active members have written recently.
 		v.messagesBefore(head.Seq+1, func(row eventRow, h header) bool {
 			if row.seq > after && h.by == number {
-				seq, ordinal = row.seq, h.ordinal
+				seq = row.seq
+				ordinal = h.ordinal
 			}
 			return row.seq > after && seq == 0
 		})
@@ -19,7 +20,8 @@ func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64
 	}
 	v.messagesAfter(after, func(row eventRow, h header) bool {
 		if h.ordinal <= through && h.by == number {
-			seq, ordinal = row.seq, h.ordinal
+			seq = row.seq
+			ordinal = h.ordinal
 		}
 		return h.ordinal < through
 	})
@@ -56,7 +58,8 @@ func (v *View) LastCommitted(through, until uint64) (seq, revision uint64) {
 // may be no event with that exact seq. If a clock error left timestamps out of order, it returns any one
 // such boundary.
 func (v *View) FirstSince(at int64) uint64 {
-	from, through := uint64(1), v.Head().Seq
+	from := uint64(1)
+	through := v.Head().Seq
 	for from <= through {
 		middle := from + (through-from)/2
 		last := uint64(0) // The first event at or after the middle, if it is older.

@@ -95,7 +95,8 @@ func TestReplay_PagesCoverWholeScope(t *testing.T) {
 		w.must(Say("x"))
 	}
 	for round := range 200 {
-		g, at := &Grant{UserId: "ann"}, uint64(1)
+		g := &Grant{UserId: "ann"}
+		at := uint64(1)
 		for at < 60 {
 			from := at + r.Uint64N(9)
 			at = from + r.Uint64N(20)
@@ -130,7 +131,8 @@ func TestReplay_PagesCoverWholeScope(t *testing.T) {
 				}
 				next = e.Seq + 1
 			}
-			more, through = page.More, page.Through
+			more = page.More
+			through = page.Through
 		}
 	}
 }
@@ -153,7 +155,8 @@ func TestReplay_LongHoleIsFree(t *testing.T) {
 		if page.Err != nil || page.Through <= through {
 			t.Fatalf("after %d: through %d, %v", through, page.Through, page.Err)
 		}
-		through, more = page.Through, page.More
+		through = page.Through
+		more = page.More
 		if !more && through != 100 {
 			t.Errorf("the pages end at %d", through)
 		}
@@ -298,7 +301,8 @@ func TestPosition_IsPerViewerWithEpochOfLog(t *testing.T) {
 	w.must(Say("b"), Say("c"))
 	later := newFixture(t)
 	later.revision = 41
-	if later.must(Say("a")); later.reg.Position(later.store.Rows(), one, ann, &later.policy, 7).Epoch == born {
+	later.must(Say("a"))
+	if later.reg.Position(later.store.Rows(), one, ann, &later.policy, 7).Epoch == born {
 		t.Errorf("a log that began with another commit has the same epoch %s", born)
 	}
 	if p := at(ann, 7); p.Head != 3 || p.Epoch != born || p.Ended || p.Err != nil {

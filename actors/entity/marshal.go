@@ -82,7 +82,8 @@ func (r *Registry) UnmarshalEvent(b []byte) (*Event, error) {
 		class: carried.Class, ordinal: carried.Ordinal, prev: carried.Prev, by: carried.Author, keyID: carried.KeyId,
 	}
 	if carried.Class != pb.Class_CLASS_UNSPECIFIED {
-		e.header.number, e.header.at = carried.Type, carried.At
+		e.header.number = carried.Type
+		e.header.at = carried.At
 	}
 	if carried.Audience {
 		e.Audience = &Audience{Users: carried.Users, Subscribers: carried.Watchers}

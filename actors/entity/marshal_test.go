@@ -29,7 +29,10 @@ func TestEvent_MarshalRoundTrips(t *testing.T) {
 			}
 			h := entity.Header{Class: typ.Class, Number: typ.Number, Ordinal: 9, Prev: 290, At: event.At, By: 4, KeyID: 5}
 			if typ.Class == pb.Class_SIGNAL {
-				event.Seq, event.Revision, event.LastFor, h = 0, 0, 0, entity.Header{By: 4}
+				event.Seq = 0
+				event.Revision = 0
+				event.LastFor = 0
+				h = entity.Header{By: 4}
 			}
 			event.SetHeader(h)
 			sim.Fill(event.Body)
@@ -42,7 +45,8 @@ func TestEvent_MarshalRoundTrips(t *testing.T) {
 				t.Fatalf("%s: %v", typ.Name, err)
 			}
 			body := got.Body
-			if got.Body = event.Body; !proto.Equal(body, event.Body) || !reflect.DeepEqual(*got, event) {
+			got.Body = event.Body
+			if !proto.Equal(body, event.Body) || !reflect.DeepEqual(*got, event) {
 				t.Errorf("%+v %v became %+v %v", event, event.Body, *got, body)
 			}
 		}

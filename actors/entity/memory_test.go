@@ -95,12 +95,14 @@ func TestTable_ScanAfterKeyStopsEarly(t *testing.T) {
 	list := func(v entity.Viewer, from string, limit int) {
 		got = nil
 		for k := range table.ScanAfter(v, nil, CountKey{Text: from}) {
-			if got = append(got, k.Text); len(got) == limit {
+			got = append(got, k.Text)
+			if len(got) == limit {
 				break
 			}
 		}
 	}
-	from, limit := "", 99
+	from := ""
+	limit := 99
 	w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
 		if len(r.Acts) == 0 {
 			table.Put(tx, CountKey{Text: "bb"}, &Count{N: 9})
@@ -117,7 +119,8 @@ func TestTable_ScanAfterKeyStopsEarly(t *testing.T) {
 		limit int
 		want  string
 	}{{"", 99, "a b bb d"}, {"a", 99, "b bb d"}, {"b", 99, "bb d"}, {"ba", 99, "bb d"}, {"d", 99, ""}, {"", 1, "a"}, {"", 2, "a b"}, {"", 3, "a b bb"}, {"b", 1, "bb"}, {"bb", 1, "d"}} {
-		from, limit = c.from, c.limit
+		from = c.from
+		limit = c.limit
 		w.do()
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("from %q, %d: %q, want %q", c.from, c.limit, got, c.want)
@@ -227,7 +230,8 @@ func TestDerived_RecomputedWhenTableChanges(t *testing.T) {
 		{"a deletion", []*Act{Drop("a")}, nil, 0},
 		{"after it", []*Act{Say("x")}, []int{1}, 1},
 	} {
-		seen, made = nil, 0
+		seen = nil
+		made = 0
 		w.do(c.acts...)
 		if !slices.Equal(seen, c.seen) || made != c.before {
 			t.Errorf("%s: %d, made %d times; want %d, made %d times", c.name, seen, made, c.seen, c.before)

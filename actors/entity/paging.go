@@ -88,12 +88,15 @@ func SplitCursor(s string, count int) (numbers []uint64, ok bool) {
 // TakePage collects up to limit rows or MaxPageBytes. It returns them with the next cursor, which is empty
 // on the last page. number returns a row's sort key.
 func TakePage[K any, M Message](rows iter.Seq2[K, M], limit int, number func(K) uint64) (page []M, cursor string) {
-	last, weight := uint64(0), 0
+	last := uint64(0)
+	weight := 0
 	for key, row := range rows {
-		if weight += EncodedSize(row); len(page) == limit || weight > MaxPageBytes && len(page) > 0 {
+		weight += EncodedSize(row)
+		if len(page) == limit || weight > MaxPageBytes && len(page) > 0 {
 			return page, Cursor(last)
 		}
-		last, page = number(key), append(page, row)
+		last = number(key)
+		page = append(page, row)
 	}
 	return page, ""
 }

@@ -19,11 +19,15 @@ func Prefetch[T any](v *View, items iter.Seq[T], limit int, fetch func(T)) {
 	v.Unlimited(func() {
 		var first []T
 		for item := range items {
-			if first = append(first, item); len(first) == limit {
+			first = append(first, item)
+			if len(first) == limit {
 				break
 			}
 		}
-		Each(v, first, func(item T) struct{} { fetch(item); return struct{}{} })
+		Each(v, first, func(item T) struct{} {
+			fetch(item)
+			return struct{}{}
+		})
 	})
 }
 
@@ -50,7 +54,8 @@ func ReadAhead[K, V any](v *View, items iter.Seq2[K, V], pageSize, limit int, fe
 		left := min(FirstPrefetch(pageSize), limit)
 		Prefetch2(v, items, left, fetch)
 		for key, value := range items {
-			if left--; left == -1 {
+			left--
+			if left == -1 {
 				Prefetch2(v, items, limit, fetch)
 			}
 			if !yield(key, value) {

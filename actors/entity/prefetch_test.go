@@ -18,9 +18,13 @@ func TestReadAhead_PrefetchesAtMostTwice(t *testing.T) {
 		var sums []uint64
 		fetches := 0
 		out := l.query(func(v *entity.View) {
-			fetch := func(_ int, id uint64) { fetches++; askSum(v, id) }
+			fetch := func(_ int, id uint64) {
+				fetches++
+				askSum(v, id)
+			}
 			for _, id := range entity.ReadAhead(v, slices.All([]uint64{2, 3, 4, 5, 6, 7}), 1, 5, fetch) {
-				if sums = append(sums, askSum(v, id)); len(sums) == c.take {
+				sums = append(sums, askSum(v, id))
+				if len(sums) == c.take {
 					break
 				}
 			}

@@ -32,7 +32,8 @@ const exportReads = 2000
 func (r *Registry) WithView(rows Reader, who Caller, env Env, look func(v *View)) (out Outcome) {
 	defer recoverQuery(&out)
 	v := r.query(rows, who.Ref(), who, env.Policy)
-	v.now, v.query.Env = env.Now, env
+	v.now = env.Now
+	v.query.Env = env
 	if len(v.ReadScope(who).Intervals) == 0 {
 		return Outcome{Err: errNothingToExport.With(who.User)}
 	}
@@ -59,10 +60,12 @@ func (v *View) Export(of Ref, from Key, yield func(ExportedRow)) (next Key) {
 		lower := append(tableKey(slices.Clone(start), t.Number), e.keyPrefix(t.Table)...)
 		upper := prefixEnd(lower)
 		if from != nil {
-			lower, from = append(slices.Clone(start), from...), nil
+			lower = append(slices.Clone(start), from...)
+			from = nil
 		}
 		err := v.reader().Scan(lower, upper, false, func(key, val []byte) bool {
-			if e.left--; e.left < 0 {
+			e.left--
+			if e.left < 0 {
 				next = bytes.Clone(key[entityPrefixBytes:])
 				return false
 			}

@@ -180,7 +180,8 @@ func (r *Registry) addHooks(features []Feature) (errs []error) {
 				continue
 			}
 			name := p.in.ProtoReflect().Descriptor().FullName()
-			m, event := r.byReq[name], r.events.byName[name]
+			m := r.byReq[name]
+			event := r.events.byName[name]
 			switch {
 			case p.after != nil && event == nil:
 				errs = append(errs, fmt.Errorf("%s: After(%s): not an event", f.Name, name))

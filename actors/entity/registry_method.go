@@ -116,21 +116,29 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 // newMethod binds a handler to its RPC and validates the pair.
 func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds map[pb.Kind]*KindRules) (*Method, error) {
 	m, op := describe(rpc)
-	name, readOnly, in := m.Name, m.readOnly, rpc.Input()
-	m.Feature, m.command, m.query, m.kind = feature, p.command, p.query, kinds[m.On]
+	name := m.Name
+	readOnly := m.readOnly
+	in := rpc.Input()
+	m.Feature = feature
+	m.command = p.command
+	m.query = p.query
+	m.kind = kinds[m.On]
 	m.request, m.reply = p.in.ProtoReflect().Type(), p.out.ProtoReflect().Type()
 	if op.GetTo() != "" {
-		if m.to = in.Fields().ByName(protoreflect.Name(op.GetTo())); m.to == nil {
+		m.to = in.Fields().ByName(protoreflect.Name(op.GetTo()))
+		if m.to == nil {
 			return nil, fmt.Errorf("%s: %s has no field %q", name, in.Name(), op.GetTo())
 		}
 	}
 	if op.GetPair() != "" {
-		if m.pair = in.Fields().ByName(protoreflect.Name(op.GetPair())); m.pair == nil || m.pair.Kind() != protoreflect.StringKind {
+		m.pair = in.Fields().ByName(protoreflect.Name(op.GetPair()))
+		if m.pair == nil || m.pair.Kind() != protoreflect.StringKind {
 			return nil, fmt.Errorf("%s: %s has no string field %q", name, in.Name(), op.GetPair())
 		}
 	}
 	if op.GetThread() {
-		if m.post = in.Fields().ByName("seq"); m.post == nil || m.post.Kind() != protoreflect.Uint64Kind || m.to == nil {
+		m.post = in.Fields().ByName("seq")
+		if m.post == nil || m.post.Kind() != protoreflect.Uint64Kind || m.to == nil {
 			return nil, fmt.Errorf("%s: the thread option requires to and a uint64 field named seq", name)
 		}
 	}

@@ -87,7 +87,8 @@ func retentionProblems(d protoreflect.MessageDescriptor, t *pb.Table) (faults []
 			faults = append(faults, fmt.Sprintf(format, args...))
 		}
 	}
-	timed, hour := t.Retention == pb.Table_FOR_A_TIME, len(t.Key) > 0 && t.Key[0] == pb.Table_HOUR
+	timed := t.Retention == pb.Table_FOR_A_TIME
+	hour := len(t.Key) > 0 && t.Key[0] == pb.Table_HOUR
 	at := d.Fields().ByName(protoreflect.Name(t.At))
 	say(t.At != "" && (at == nil || at.Kind() != protoreflect.Int64Kind || at.IsList()), "has at: %q, which is not a timestamp field; write the name of an int64", t.At)
 	say(t.At != "" && t.Retention != pb.Table_WITH_ENTITY, "has at: %q, which requires retention: WITH_ENTITY", t.At)
@@ -145,7 +146,8 @@ func fieldIn(m protoreflect.Message, path string) (protoreflect.FieldDescriptor,
 		if f == nil || !more {
 			return f, m
 		}
-		m, path = m.Get(f).Message(), rest
+		m = m.Get(f).Message()
+		path = rest
 	}
 }
 

@@ -32,30 +32,59 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 		{"with a part of no kind", func(b *pb.Table) { b.Key = parts{0} }, "has the part PART_UNSPECIFIED in its key; write SEQ,"},
 		{"with a part to come", func(b *pb.Table) { b.Key = parts{99} }, "has the part 99 in its key"},
 		{"that ends twice", func(b *pb.Table) { b.Key = parts{rest, text} }, "write REST last"},
-		{"with a name too few", func(b *pb.Table) { b.Key, b.Names = parts{seq, text}, []string{"seq"} }, "has 2 parts in its key and 1 names for them"},
+		{"with a name too few", func(b *pb.Table) {
+			b.Key = parts{seq, text}
+			b.Names = []string{"seq"}
+		}, "has 2 parts in its key and 1 names for them"},
 		{"with one name twice", func(b *pb.Table) { b.Key = parts{text, text} }, "write names: [text, text] with unique names"},
-		{"with names", func(b *pb.Table) { b.Key, b.Names = parts{text, text}, []string{"city", "street"} }, ""},
+		{"with names", func(b *pb.Table) {
+			b.Key = parts{text, text}
+			b.Names = []string{"city", "street"}
+		}, ""},
 
 		{"with a message and none in its key", func(b *pb.Table) { b.Retention = pb.Table_WITH_MESSAGE }, "write SEQ in its key, or retention: WITH_ENTITY"},
-		{"with its message", func(b *pb.Table) { b.Retention, b.Key = pb.Table_WITH_MESSAGE, parts{member, seq} }, ""},
-		{"for a time and without one", func(b *pb.Table) { b.Retention, b.Keep = pb.Table_FOR_A_TIME, "request_window" }, "must combine FOR_A_TIME with a key that starts with HOUR"},
+		{"with its message", func(b *pb.Table) {
+			b.Retention = pb.Table_WITH_MESSAGE
+			b.Key = parts{member, seq}
+		}, ""},
+		{"for a time and without one", func(b *pb.Table) {
+			b.Retention = pb.Table_FOR_A_TIME
+			b.Keep = "request_window"
+		}, "must combine FOR_A_TIME with a key that starts with HOUR"},
 		{"by the hour and for good", func(b *pb.Table) { b.Key = parts{hour} }, "must combine FOR_A_TIME with a key that starts with HOUR"},
-		{"for how long", func(b *pb.Table) { b.Retention, b.Key = pb.Table_FOR_A_TIME, parts{hour} }, "has no TTL"},
-		{"for a time", func(b *pb.Table) { b.Retention, b.Key, b.Keep = pb.Table_FOR_A_TIME, parts{hour}, "request_window" }, ""},
+		{"for how long", func(b *pb.Table) {
+			b.Retention = pb.Table_FOR_A_TIME
+			b.Key = parts{hour}
+		}, "has no TTL"},
+		{"for a time", func(b *pb.Table) {
+			b.Retention = pb.Table_FOR_A_TIME
+			b.Key = parts{hour}
+			b.Keep = "request_window"
+		}, ""},
 		{"kept by what no policy has", func(b *pb.Table) { b.At, b.Keep = "at", "for_ever" }, `has keep: "for_ever", which is not a policy duration`},
 		{"kept by what is no time", func(b *pb.Table) { b.At, b.Keep = "at", "page_items" }, `has keep: "page_items", which is not a policy duration`},
 		{"kept from no time on", func(b *pb.Table) { b.Keep = "request_window" }, `but no start time`},
 		{"kept from what is no time", func(b *pb.Table) { b.At = "by" }, `has at: "by", which is not a timestamp field`},
 		{"that says when it ends", func(b *pb.Table) { b.At = "at" }, ""},
-		{"that says when its message ends", func(b *pb.Table) { b.At, b.Retention, b.Key = "at", pb.Table_WITH_MESSAGE, parts{seq} }, "which requires retention: WITH_ENTITY"},
+		{"that says when its message ends", func(b *pb.Table) {
+			b.At = "at"
+			b.Retention = pb.Table_WITH_MESSAGE
+			b.Key = parts{seq}
+		}, "which requires retention: WITH_ENTITY"},
 
-		{"of a person", func(b *pb.Table) { b.Person, b.Erase = "user_id", pb.Erase_DELETE }, ""},
+		{"of a person", func(b *pb.Table) {
+			b.Person = "user_id"
+			b.Erase = pb.Erase_DELETE
+		}, ""},
 		{"that nobody has submitted", func(b *pb.Table) { b.Submitted = true }, "write USER in its key"},
 		{"of a member", func(b *pb.Table) { b.Person = "by" }, ""},
 		{"of nothing", func(b *pb.Table) { b.Person = "name" }, `has person: "name", which is not a user id or member number field`},
 		{"of a time", func(b *pb.Table) { b.Person = "at" }, `has person: "at", which is not a user id or member number field`},
 		{"of what is below nothing", func(b *pb.Table) { b.Person = "by.user_id" }, `has person: "by.user_id", which is not a user id`},
-		{"of two", func(b *pb.Table) { b.Person, b.Key = "by", parts{member} }, "names a person in its key and in person"},
+		{"of two", func(b *pb.Table) {
+			b.Person = "by"
+			b.Key = parts{member}
+		}, "names a person in its key and in person"},
 		{"that keeps a name", func(b *pb.Table) { b.Person = "user_id" }, `keeps rows with the user id in "user_id" when that person is erased; write erase: DELETE`},
 	} {
 		table := &pb.Table{Number: 1, Since: 1, Purpose: "to test", Retention: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}

@@ -73,9 +73,11 @@ func CutRevisions(b []byte) (r Revisions, rest []byte, ok bool) {
 	if len(b) == 0 || len(b) < 1+int(b[0])*rangeBytes {
 		return Revisions{}, nil, false
 	}
-	r.ranges, rest = make([]shardRange, b[0]), b[1:]
+	r.ranges = make([]shardRange, b[0])
+	rest = b[1:]
 	for i := range r.ranges {
-		r.ranges[i], rest = shardRange{uint16(rest[0]), binary.BigEndian.Uint64(rest[1:])}, rest[rangeBytes:]
+		r.ranges[i] = shardRange{uint16(rest[0]), binary.BigEndian.Uint64(rest[1:])}
+		rest = rest[rangeBytes:]
 	}
 	return r, rest, true
 }
@@ -122,7 +124,8 @@ func (v *View) exchangeChanges(c ChangeQuery) (now Revisions, asks map[Ref]*Pend
 	asks = map[Ref]*PendingAsk{}
 	v.Unlimited(func() { // The caller's loop reads the same rows again, and is charged for them.
 		for ref := range c.Refs {
-			req, b := c.Request(ref), batchOf[ref.Shard()]
+			req := c.Request(ref)
+			b := batchOf[ref.Shard()]
 			q := &PendingAsk{Method: v.reg.byReq[req.ProtoReflect().Descriptor().FullName()], To: ref, Caller: v.caller, Req: req, since: c.Since(ref)}
 			q.key = q.encodeCall()
 			asks[ref], b.asks = q, append(b.asks, []*PendingAsk{q})

@@ -15,7 +15,8 @@ func FirstNumber(t Tenant, kind pb.Kind, shard uint16) uint64 {
 // reads only v's store, so a page can be short. To list all of a tenant's, query FirstNumber(t, kind, 0), and
 // then each next until it is zero. Every entity with a row is included, such as a user without an account.
 func (v *View) ScanSiblings(limit int) (numbers []uint64, next uint64) {
-	t, first := v.ref.Tenant, v.ref.Shard()
+	t := v.ref.Tenant
+	first := v.ref.Shard()
 	for shard := first; shard < Shards && next == 0; shard++ {
 		from := v.ref
 		if shard != first {

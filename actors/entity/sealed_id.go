@@ -25,7 +25,8 @@ func UnsealID(v Viewer, purpose, sealed string) (owner, id uint64) {
 		return 0, 0
 	}
 	idCipher(v, purpose).Decrypt(block, block)
-	if owner = binary.BigEndian.Uint64(block); owner >= 1<<NumberBits {
+	owner = binary.BigEndian.Uint64(block)
+	if owner >= 1<<NumberBits {
 		return 0, 0
 	}
 	return owner, binary.BigEndian.Uint64(block[8:])

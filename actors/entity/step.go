@@ -136,7 +136,8 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 		return Outcome{Err: err}
 	}
 	tx := m.begin(r, c, env)
-	tx.allowance, tx.backlogged = env.Allowance, env.Backlogged
+	tx.allowance = env.Allowance
+	tx.backlogged = env.Backlogged
 	tx.recordClockCorrection()
 	correctsClock := tx.HasWrites()
 	if first != nil {
@@ -169,8 +170,10 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	extra := appendOutbox(m.extra[:0], tx.tells)
 	extra = m.requests.store(m, tx, extra, keeping, req, reply, env)
 	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, NextTimer: tx.nextTimer, UploadBytes: tx.uploadBytes, Usage: tx.usage}
-	out.Writes, out.ReleasesBudget = m.applyWrites(tx, extra), tx.releasesBudget
-	if clear(extra); cap(extra) <= maxExtra {
+	out.Writes = m.applyWrites(tx, extra)
+	out.ReleasesBudget = tx.releasesBudget
+	clear(extra)
+	if cap(extra) <= maxExtra {
 		m.extra = extra
 	}
 	tx.end()
@@ -179,7 +182,8 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 
 // emptiedOutcome returns the outcome of a Step that called EraseAll. Its reply is not stored for retries.
 func (m *Memory) emptiedOutcome(tx *Tx, reply proto.Message) Outcome {
-	m.requests.replies, m.sweepAt = replyIndex{}, 0
+	m.requests.replies = replyIndex{}
+	m.sweepAt = 0
 	return Outcome{Reply: reply, Tells: tx.tells, NextTimer: tx.nextTimer, Writes: m.applyWrites(tx, appendOutbox(nil, tx.tells))}
 }
 
@@ -210,7 +214,8 @@ func (r *Registry) run(tx *Tx, c *Call) (proto.Message, *Error) {
 func (r *Registry) Query(rows Reader, c *Call, env Env) (out Outcome) {
 	defer recoverQuery(&out)
 	v := r.query(rows, c.To, c.Caller, env.Policy)
-	v.now, v.query.Env = env.Now, env
+	v.now = env.Now
+	v.query.Env = env
 	reply, err := c.Method.query(v, c.Req)
 	if err := Public(err); err != nil {
 		return Outcome{Err: err}

@@ -74,7 +74,8 @@ func TestStep_IsDeterministic(t *testing.T) {
 				warm.settle()
 			}
 			cold.restart()
-			a, b := spell(warm.step(warm.call(ann, req))), spell(cold.step(cold.call(ann, req)))
+			a := spell(warm.step(warm.call(ann, req)))
+			b := spell(cold.step(cold.call(ann, req)))
 			if a != b {
 				t.Fatalf("seed %d step %d, %v:\nwarm %s\ncold %s", seed, step, req.Acts, a, b)
 			}
@@ -277,7 +278,8 @@ func TestStep_EnforcesLimits(t *testing.T) {
 	entity.StepReads.Set(&w.policy, 50)
 	entity.StepWrites.Set(&w.policy, 40)
 	entity.StepTells.Set(&w.policy, 3)
-	tell, say := To(2, Add("x")), Say("x")
+	tell := To(2, Add("x"))
+	say := Say("x")
 	for name, c := range map[string]struct {
 		fits, over []*Act
 	}{

@@ -63,7 +63,8 @@ func (m *storeMerger) addCommit(p StorePart) error {
 	if meta.At.After(m.meta.At) {
 		m.meta = meta
 	}
-	m.revision, m.meta.Refiring = max(m.revision, revision), refiring
+	m.revision = max(m.revision, revision)
+	m.meta.Refiring = refiring
 	for _, c := range meta.Consumers {
 		old := m.consumers[c.Consumer]
 		merged := &Progress{Consumer: c.Consumer, Read: old.GetRead(), Begun: slices.Concat(old.GetBegun(), c.Begun)}

@@ -163,10 +163,14 @@ func earlier(a, b time.Time) time.Time {
 // It returns when the next ones expire, or zero.
 func (m *Memory) sweepChanges(tx *Tx) (next time.Time) {
 	floor := floors.Edit(tx)
-	from, until := max(1, floor.Changes), tx.now.Add(-RecoveryWindow.Of(tx.policy)).UnixMilli()
-	run, looked, at := uint64(0), 0, from
+	from := max(1, floor.Changes)
+	until := tx.now.Add(-RecoveryWindow.Of(tx.policy)).UnixMilli()
+	run := uint64(0)
+	looked := 0
+	at := from
 	tx.walk(from, tx.head.Seq-1, func(seq uint64, h *header) bool {
-		if looked++; looked > maxSwept {
+		looked++
+		if looked > maxSwept {
 			next = tx.now
 			return false
 		}
@@ -219,7 +223,9 @@ func (tx *Tx) sweepLastChange() (next time.Time) {
 		return end
 	}
 	body := &pb.Unreadable{}
-	h.number, h.by, h.keyID = unreadable, 0, 0
+	h.number = unreadable
+	h.by = 0
+	h.keyID = 0
 	tx.replaceRow(old, encodeEvent(seq, &h, tx.reg.events.of(body), body))
 	tx.countSwept(SweptChanges)
 	floor := floors.Edit(tx)
@@ -230,15 +236,20 @@ func (tx *Tx) sweepLastChange() (next time.Time) {
 
 // sweepMessages deletes messages older than MessageTTL. It returns the next expiry, or zero.
 func (tx *Tx) sweepMessages() (next time.Time) {
-	life, rules := MessageTTL.Of(tx.policy), tx.reg.kinds[tx.ref.Kind]
+	life := MessageTTL.Of(tx.policy)
+	rules := tx.reg.kinds[tx.ref.Kind]
 	if life == policy.Unlimited || rules.Expire == nil {
 		return next
 	}
 	floor, _ := floors.Get(tx)
-	from, until := max(1, floor.GetMessages()), tx.now.Add(-life).UnixMilli()
-	last, looked, reached := uint64(0), 0, from
+	from := max(1, floor.GetMessages())
+	until := tx.now.Add(-life).UnixMilli()
+	last := uint64(0)
+	looked := 0
+	reached := from
 	tx.walk(from, tx.head.Seq, func(seq uint64, h *header) bool {
-		if looked++; looked > maxSweptMessages {
+		looked++
+		if looked > maxSweptMessages {
 			next = tx.now
 			return false
 		}

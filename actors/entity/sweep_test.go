@@ -90,7 +90,8 @@ func TestSweep_IsSpreadOverTime(t *testing.T) {
 	for i := range uint64(1000) {
 		w.step(w.call(ann, &DoRequest{CounterId: i + 1, RequestId: "r", Acts: []*Act{Say("x")}}))
 	}
-	perMinute, limit := map[int64]int{}, 0
+	perMinute := map[int64]int{}
+	limit := 0
 	end := w.env.Now.Add(entity.RecoveryWindow.Of(&w.policy))
 	for shard := range uint16(entity.Shards) {
 		_, err := entity.DueTimers(w.store.Rows(), shard, end, func(d entity.DueTimer) bool {

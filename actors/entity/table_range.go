@@ -30,7 +30,8 @@ func (tx *Tx) deleteRange(lower, upper []byte) {
 			tx.local[key] = &slot{}
 		}
 	}
-	tx.rangeDeletes, tx.lastTable = append(tx.rangeDeletes, rangeDelete{lower: lower, upper: upper}), 0
+	tx.rangeDeletes = append(tx.rangeDeletes, rangeDelete{lower: lower, upper: upper})
+	tx.lastTable = 0
 }
 
 // Drop deletes the events in [from, through] with one write. Devices that missed them can no longer

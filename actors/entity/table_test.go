@@ -41,7 +41,8 @@ func TestTable_AllowsWritesDuringScan(t *testing.T) {
 		table.Put(tx, key("c"), &Count{N: 3})
 		for k, row := range table.Scan(tx, nil) {
 			s := k.Text
-			if seen = append(seen, s); row.N == 0 {
+			seen = append(seen, s)
+			if row.N == 0 {
 				t.Errorf("%s is not as it was", s)
 			}
 			table.Delete(tx, key("a"))
@@ -69,7 +70,8 @@ func TestPaging_ContinuesAfterCursor(t *testing.T) {
 	var from uint64
 	var items int
 	var refused error
-	cursor, limit := "", uint32(0)
+	cursor := ""
+	limit := uint32(0)
 	w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, _ *DoRequest) error {
 		from, items, refused = entity.ParsePage(tx, cursor, limit)
 		return nil
@@ -91,7 +93,8 @@ func TestPaging_ContinuesAfterCursor(t *testing.T) {
 		{"0" + entity.Cursor(77), 0, 0, 0, false},
 		{"!", 0, 0, 0, false},
 	} {
-		cursor, limit = c.cursor, c.limit
+		cursor = c.cursor
+		limit = c.limit
 		w.must()
 		if from != c.from || items != c.items || (refused == nil) != c.ok {
 			t.Errorf("cursor %q, limit %d: from %d, %d items, %v", c.cursor, c.limit, from, items, refused)

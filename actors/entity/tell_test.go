@@ -110,7 +110,9 @@ func TestTell_TakesEffectOnce(t *testing.T) {
 func TestTell_RefusalCountsAsReceived(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a"), Refuse(uint32(entity.Denied))), To(2, Write(uint32(entity.StepWrites.Of(&w.policy)+1))), To(2, Add("a")))
-	refused, over, fine := w.pending[0], w.pending[1], w.pending[2]
+	refused := w.pending[0]
+	over := w.pending[1]
+	fine := w.pending[2]
 	out := w.receive(refused)
 	wantCode(t, out.Err, entity.Denied)
 	if out := w.receive(refused); !out.Duplicate {
@@ -151,7 +153,9 @@ func TestTell_OverloadOrPanicIsNotReceived(t *testing.T) {
 func TestTell_InboxCleanupKeepsLaterTells(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("a")), To(2, Panic("a bug")))
-	first, second, parked := w.pending[0], w.pending[1], w.pending[2]
+	first := w.pending[0]
+	second := w.pending[1]
+	parked := w.pending[2]
 	w.receive(first)
 	w.receive(second)
 	w.done(first)

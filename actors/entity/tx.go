@@ -88,14 +88,19 @@ func (tx *Tx) end() {
 
 func (m *Memory) begin(r *Registry, c *Call, env Env) *Tx {
 	tx := txPool.Get().(*Tx)
-	tx.memory, tx.head = m, m.head
+	tx.memory = m
+	tx.head = m.head
 	tx.View = View{
 		ref: m.ref, caller: c.Caller, now: env.Now, policy: env.Policy, reg: r,
 		tx: tx, budget: StepReads.Of(env.Policy), scratch: m.scratch,
 	}
 	tx.rows = tx
-	tx.logged, tx.derived = tx.firstLogged[:0], tx.firstDerived[:0]
-	tx.answers, tx.ahead, tx.restored, tx.lags = env.Answers, env.SystemTime.Sub(env.Now), env.RestoredAt, env.Lags
+	tx.logged = tx.firstLogged[:0]
+	tx.derived = tx.firstDerived[:0]
+	tx.answers = env.Answers
+	tx.ahead = env.SystemTime.Sub(env.Now)
+	tx.restored = env.RestoredAt
+	tx.lags = env.Lags
 	tx.storeID = env.Incarnation
 	return tx
 }
@@ -170,7 +175,8 @@ func (tx *Tx) Emit(body Message) uint64 {
 		tx.head.Message = seq
 	}
 	e := tx.newEvent(t, body)
-	e.Seq, e.LastFor = seq, tx.lastFor
+	e.Seq = seq
+	e.LastFor = tx.lastFor
 	e.header = header{class: t.Class, number: t.Number, ordinal: tx.head.Ordinal, prev: prev, at: e.At, by: e.header.by}
 	tx.events = append(tx.events, e)
 	tx.logged = append(tx.logged, eventRow{seq: seq, val: encodeEvent(seq, &e.header, t, body), hasRevision: true})
@@ -212,7 +218,8 @@ func (tx *Tx) SignalTo(users []uint64, body Message) {
 func (tx *Tx) SignalAnonymous(users []uint64, body Message) {
 	tx.SignalTo(users, body)
 	e := tx.signals[len(tx.signals)-1]
-	e.By, e.header.by = "", 0
+	e.By = ""
+	e.header.by = 0
 }
 
 // SignalSubscribers sends an anonymous signal to the channel's subscribers, regardless of the log's
@@ -249,7 +256,8 @@ func (tx *Tx) newEvent(t *EventType, body Message) *Event {
 	}
 	e.Stubbed = redaction == RedactToStub
 	if by := rules.Author(tx, tx.caller); by != 0 && !tx.anonymous && redaction != RedactAuthor {
-		e.By, e.header.by = tx.caller.User, by
+		e.By = tx.caller.User
+		e.header.by = by
 	}
 	return e
 }
@@ -280,7 +288,8 @@ func (tx *Tx) replaceRow(old eventRow, val []byte) {
 	tx.removed = append(tx.removed, seqRange{old.seq, old.seq})
 	tx.saveInlineReply(old)
 	row := eventRow{seq: old.seq, val: val, hasRevision: old.hasRevision}
-	if row.first = old.first; row.hasRevision && row.first == nil {
+	row.first = old.first
+	if row.hasRevision && row.first == nil {
 		row.first = old.val
 	}
 	tx.logged = append(tx.logged, row)

@@ -317,14 +317,16 @@ type failingReader struct {
 }
 
 func (f *failingReader) Get(key []byte) ([]byte, bool, error) {
-	if f.left--; f.left < 0 {
+	f.left--
+	if f.left < 0 {
 		return nil, false, f.err
 	}
 	return f.Rows.Get(key)
 }
 
 func (f *failingReader) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
-	if f.left--; f.left < 0 {
+	f.left--
+	if f.left < 0 {
 		return f.err
 	}
 	return f.Rows.Scan(lower, upper, reverse, yield)

@@ -148,7 +148,8 @@ func (v *View) Unlimited(read func()) {
 func (v *View) charge(n int) {
 	q := v.query
 	if q == nil || q.branch.unlimited != v {
-		if v.budget -= n; v.budget < 0 {
+		v.budget -= n
+		if v.budget < 0 {
 			panic(limitExceeded{"rows read"})
 		}
 	}
@@ -165,7 +166,8 @@ const watchdogIntervalRows = 512
 type queryAbort struct{ *Error }
 
 func (q *queryState) countRows(rows int) {
-	if q.rows += rows; q.rows < watchdogIntervalRows {
+	q.rows += rows
+	if q.rows < watchdogIntervalRows {
 		return
 	}
 	q.rows = 0

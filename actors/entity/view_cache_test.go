@@ -32,7 +32,8 @@ func TestPrefetch_QuerySeesEveryRow(t *testing.T) {
 		}
 		get, scan := entity.NewQueryView(store.Rows())
 		for range 20 {
-			table, key := tables[rng.IntN(len(tables))], entity.Key{}.U32(rng.Uint32N(4))
+			table := tables[rng.IntN(len(tables))]
+			key := entity.Key{}.U32(rng.Uint32N(4))
 			at := entity.RowKey(one, table, key)
 			want, _, _ := store.Rows().Get(at)
 			if got := get(at); !bytes.Equal(got, want) || (got == nil) != (want == nil) {
@@ -45,7 +46,8 @@ func TestPrefetch_QuerySeesEveryRow(t *testing.T) {
 			gotKeys, gotVals := scan(lower, upper)
 			var wantKeys, wantVals [][]byte
 			_ = store.Rows().Scan(lower, upper, false, func(key, val []byte) bool { // It never fails.
-				wantKeys, wantVals = append(wantKeys, bytes.Clone(key)), append(wantVals, append([]byte{}, val...))
+				wantKeys = append(wantKeys, bytes.Clone(key))
+				wantVals = append(wantVals, append([]byte{}, val...))
 				return true
 			})
 			if !reflect.DeepEqual(gotKeys, wantKeys) || !reflect.DeepEqual(gotVals, wantVals) {
@@ -129,7 +131,8 @@ func TestPrefetch_LoadsSmallEntityInThreeSeeks(t *testing.T) {
 			w.must(Add(fmt.Sprint(i)), Say("hello"))
 			gets = append(gets, Get(fmt.Sprint(i)))
 		}
-		view, call := &seekCounter{Reader: w.store.Rows()}, w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: gets})
+		view := &seekCounter{Reader: w.store.Rows()}
+		call := w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: gets})
 		out := entity.NewMemory(call.To, func() (entity.Reader, func()) { return view, func() {} }).Step(w.reg, call, w.env)
 		if got := out.Reply.(*DoResponse).Numbers; !slices.Equal(got, slices.Repeat([]uint64{1}, rows)) || view.seeks > limit {
 			t.Errorf("%d rows are read as %v in %d seeks, want ones in at most %d", rows, got, view.seeks, limit)

@@ -38,7 +38,8 @@ func (l *Loopback) StoreOf(shard uint16) int { return int(shard) * l.Stores / en
 
 // Exchange implements entity.Stores.
 func (l *Loopback) Exchange(batches []*entity.Batch) error {
-	start, slowest := l.RoundTrips+1, 0
+	start := l.RoundTrips + 1
+	slowest := 0
 	for _, b := range batches {
 		l.RoundTrips = start
 		b.Reply, _ = l.reg.AnswerBatch(l.Rows, b.Request, l.Env) // The reply reports any failure.

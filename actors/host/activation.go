@@ -180,7 +180,8 @@ func (a *Activation) run(j *Job) bool {
 		c.budgets.charge(j, env.Policy, ended-began, ended)
 	}
 	j.timeline.recordStep(env.SystemTime, ended-began)
-	if j.took += ended - began; out.Asks != nil {
+	j.took += ended - began
+	if out.Asks != nil {
 		a.suspend(j, spent, out.Asks)
 		return false
 	}
@@ -204,7 +205,8 @@ func (a *Activation) loadPolicy() {
 	c, t := a.core, a.Ref().Tenant
 	if p := c.Policy(t); p != a.policy {
 		served := c.Served.Get(t)
-		if a.policy, a.budget = p, c.dailyBudgets.Of(served); served != nil {
+		a.policy, a.budget = p, c.dailyBudgets.Of(served)
+		if served != nil {
 			a.meter = served.Meter()
 		}
 	}
@@ -268,7 +270,8 @@ func (c *Core) enqueue(a *Activation, it commitItem, now time.Duration) {
 // wakeLater adds a shard's queue to the next commit, which starts within CommitDelay. Receipts and typing
 // indicators outnumber messages, and would otherwise cause most wakeups and fsyncs (kith load day).
 func (c *Core) wakeLater(shard uint16) {
-	if c.deferred.Or(1 << shard); c.wakeScheduled.Swap(true) {
+	c.deferred.Or(1 << shard)
+	if c.wakeScheduled.Swap(true) {
 		return
 	}
 	c.Scheduler.After(c.CommitDelay, func() {
@@ -330,7 +333,8 @@ func (c *Core) Tick() {
 				continue
 			}
 			// No job is running, so its memory may be used here.
-			if a.memory.MarkDurable(a.durable.Load()); a.memory.Pending() && !c.Mutant.Is(mutant.PassivatePending) {
+			a.memory.MarkDurable(a.durable.Load())
+			if a.memory.Pending() && !c.Mutant.Is(mutant.PassivatePending) {
 				continue
 			}
 			c.passivate(s, a)
@@ -397,7 +401,8 @@ func (c *Core) evict() {
 			s := &c.shards[i]
 			s.mu.Lock()
 			if a := s.evictionCandidate(); a != nil && (from == nil || a.used < oldest) {
-				from, oldest = s, a.used
+				from = s
+				oldest = a.used
 			}
 			s.mu.Unlock()
 		}
@@ -418,7 +423,8 @@ func (s *shard) evictionCandidate() *Activation {
 	for range min(s.lru.Len(), maxEvictionProbes) {
 		a := s.lru.Front().Value.(*Activation)
 		if a.queued == 0 { // No job is running, so its memory may be used here.
-			if a.memory.MarkDurable(a.durable.Load()); !a.memory.Pending() {
+			a.memory.MarkDurable(a.durable.Load())
+			if !a.memory.Pending() {
 				return a
 			}
 		}

@@ -85,13 +85,15 @@ func (a *Activation) nextHeld(over *Job) *Job {
 	s := senderOf(over)
 	behind := a.held[s]
 	if len(behind) == 0 {
-		if delete(a.held, s); len(a.held) == 0 {
+		delete(a.held, s)
+		if len(a.held) == 0 {
 			a.held = nil // An empty map keeps 700 bytes.
 		}
 		return nil
 	}
 	a.held[s] = behind[1:]
-	if a.heldCount--; s.calls && a.core.Clock.Elapsed()-behind[0].heldAt > holdTimeout {
+	a.heldCount--
+	if s.calls && a.core.Clock.Elapsed()-behind[0].heldAt > holdTimeout {
 		return refuseHeld(behind[0])
 	}
 	return behind[0]
@@ -185,7 +187,8 @@ func (r *askRound) answer(questions []*entity.PendingAsk) {
 	env := read.env(r.policy)
 	env.Index = nil // Each node has its own index, so a Step must not depend on it.
 	out := read.registry.Answer(&read.store, questions, env)
-	if r.cost = read.result(&out); r.cost.Took > slowStep {
+	r.cost = read.result(&out)
+	if r.cost.Took > slowStep {
 		c.budgets.charge(r.job, r.policy, r.cost.Took, c.Clock.Elapsed())
 	}
 	if c.Answered != nil && out.Err == nil {
@@ -226,7 +229,8 @@ func (r *askRound) end(refusal *entity.Outcome) {
 		return
 	}
 	a := r.job.asks
-	if a.refusal = refusal; refusal == nil {
+	a.refusal = refusal
+	if refusal == nil {
 		a.answers.Add(r.asks)
 		a.rows += r.cost.Rows
 		a.bytes += r.cost.Bytes

@@ -36,7 +36,8 @@ func TestAsk_RerunsStepWithAnswers(t *testing.T) {
 	n.doOn("phone", 1, Add("x"), Ask(2), AskMany(3, 2, 9, 3), Add("x"))
 	n.run()
 	n.commit()
-	if n.want("before the answer"); len(n.queries) != 1 {
+	n.want("before the answer")
+	if len(n.queries) != 1 {
 		t.Fatalf("%d queries wait, want one", len(n.queries))
 	}
 	n.wantNumbers("x, before the answer", n.look(1, Get("x")).Reply.(*LookResponse).Numbers, 0)
@@ -283,14 +284,16 @@ func TestAsk_HeldCallsAreBoundedAndTimeOut(t *testing.T) {
 	}
 	n.doOn("laptop", 1, Add("x"))
 	n.run()
-	if n.commit(); !slices.Contains(n.heard, "laptop [1] []") {
+	n.commit()
+	if !slices.Contains(n.heard, "laptop [1] []") {
 		t.Errorf("another sender is not heard: %v", slices.Compact(n.heard))
 	}
 	for range 5 {
 		n.pass(askTimeout)
 		n.run()
 	}
-	if n.settle(); n.unreleased.Load() != 0 {
+	n.settle()
+	if n.unreleased.Load() != 0 {
 		t.Errorf("%d calls still wait", n.unreleased.Load())
 	}
 }
@@ -314,7 +317,8 @@ func TestAsk_DoesNotBlockSweep(t *testing.T) {
 	swept := false
 	n.post(n.call(&DoRequest{CounterId: 1}).To, &Job{isSweep: true, done: func(entity.Result) { swept = true }}, 0)
 	n.run()
-	if n.commit(); !swept {
+	n.commit()
+	if !swept {
 		t.Error("the sweep did not finish while a call was waiting for its ask")
 	}
 	n.settle()

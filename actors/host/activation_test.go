@@ -32,7 +32,8 @@ func TestPassivation_EvictsLeastRecentlyUsed(t *testing.T) {
 		t.Errorf("%d entities are in memory, want 3; the one in use is among them: %v", got, kept.Handle != nil)
 	}
 	n.pass(time.Hour)
-	if n.Tick(); n.loaded.Load() != 0 {
+	n.Tick()
+	if n.loaded.Load() != 0 {
 		t.Errorf("no entities count %d bytes", n.loaded.Load())
 	}
 }

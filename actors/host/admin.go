@@ -12,7 +12,8 @@ func (r *Replica) DeadLetters(limit int) (first []entity.DeadLetter, all int, er
 	view := r.clusterView()
 	defer r.closeView(view)
 	add := func(p entity.DeadLetter) bool {
-		if all++; len(first) < limit {
+		all++
+		if len(first) < limit {
 			first = append(first, p)
 		}
 		return true
@@ -46,12 +47,14 @@ func (r *Replica) CountDeadLetters(most int) (n int, err error) {
 // PendingEvents returns each entity's first outbox event for a consumer and tenant. If hurry is set, it
 // also retries them immediately, skipping the backoff.
 func (c *Core) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) (first []entity.JournalEntry) {
-	to, o := c.Registry.Consumer(consumer).To(tenant), &c.outbox
+	to := c.Registry.Consumer(consumer).To(tenant)
+	o := &c.outbox
 	var retries []func()
 	o.mu.Lock()
 	for of, q := range o.pairs {
 		if t, waits := q.tells[0], q.waits; of.to == to {
-			if first = append(first, entity.JournalEntry{Ref: t.From, Seq: t.Number}); hurry {
+			first = append(first, entity.JournalEntry{Ref: t.From, Seq: t.Number})
+			if hurry {
 				retries = append(retries, func() { o.retry(q, t, waits) })
 			}
 		}

@@ -74,7 +74,8 @@ func (c *Core) Tail(q TailRequest) (t Tail, err error) {
 				return false
 			}
 			event, fault := c.Registry.EventAt(view, e, pol)
-			if c.recordReadFault(e.Ref, fault); event != nil {
+			c.recordReadFault(e.Ref, fault)
+			if event != nil {
 				t.Events = append(t.Events, event)
 			}
 		}

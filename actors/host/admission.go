@@ -41,7 +41,8 @@ func (a *admissionControl) init(limits *limiter.Limiter) {
 
 // observe records that a job was released after the given delay.
 func (a *admissionControl) observe(delay time.Duration) {
-	if a.finished.Add(1); delay < targetDelay {
+	a.finished.Add(1)
+	if delay < targetDelay {
 		a.fast.Add(1)
 	}
 }
@@ -61,7 +62,8 @@ func (a *admissionControl) tick() {
 
 // admit returns an error unless a job's call may join the given number of unreleased jobs. It may set j.slot.
 func (a *admissionControl) admit(j *Job, queued int64) *entity.Error {
-	limit, m := a.limit.Load(), j.call.Method
+	limit := a.limit.Load()
+	m := j.call.Method
 	switch {
 	case limit == 0, m.Urgent:
 		return nil

@@ -38,7 +38,8 @@ func TestAdmission_LimitsOnlyStandingQueue(t *testing.T) {
 		{"only slow commands", []time.Duration{targetDelay}, minQueueLimit / pacedShare, minQueueLimit},
 	} {
 		for pace, want := range map[time.Duration]int{time.Second: c.paced, 0: c.admitted} {
-			n, got := newNode(t), 0
+			n := newNode(t)
+			got := 0
 			n.Served.Update(nil, []entity.Tenant{n.tenant("zeta")}) // Only a node's only tenant can fill the queue.
 			for _, delay := range c.delays {
 				n.admits(1, 0)
@@ -59,7 +60,8 @@ func TestAdmission_LimitsOnlyStandingQueue(t *testing.T) {
 			if limited, overflowed := n.admission.limit.Load() != 0, want == minQueueLimit; limited != overflowed {
 				t.Errorf("%s, pace %v: limited = %v after fast commands, want %v", c.name, pace, limited, overflowed)
 			}
-			if n.Tick(); n.admission.limit.Load() != 0 {
+			n.Tick()
+			if n.admission.limit.Load() != 0 {
 				t.Errorf("%s: the limit outlasts the overload", c.name)
 			}
 		}
@@ -100,7 +102,8 @@ func TestCommit_DeferrableWaitsForNextCommit(t *testing.T) {
 		call.Method = new(*call.Method)
 		call.Method.Deferrable = true
 		n.Submit(call, func(entity.Result) { n.heard = append(n.heard, "deferred") })
-		if n.run(); n.commit() {
+		n.run()
+		if n.commit() {
 			t.Fatal("a deferrable command started a commit")
 		}
 		n.want("before the commit")
@@ -110,13 +113,15 @@ func TestCommit_DeferrableWaitsForNextCommit(t *testing.T) {
 		n.heard = nil
 		submitDeferrable()
 		n.submit("other", 2, Say("y"))
-		if n.run(); !n.commit() || !n.Idle() {
+		n.run()
+		if !n.commit() || !n.Idle() {
 			t.Fatalf("the next commit released only %q", n.heard)
 		}
 		n.heard = nil
 		submitDeferrable()
 		wakes := n.wakes
-		if n.pass(time.Millisecond); n.wakes == wakes || !n.commit() || !n.Idle() {
+		n.pass(time.Millisecond)
+		if n.wakes == wakes || !n.commit() || !n.Idle() {
 			t.Fatal("no commit started after CommitDelay")
 		}
 	}

@@ -19,7 +19,10 @@ func (*discardStore) Commit([]entity.Write) error { return nil }
 // with 8 calls of each caller in flight.
 func BenchmarkHost(b *testing.B) {
 	const entities, callers, flight = 1000, 64, 8
-	c := newHostFixture(b, nil, func(cfg *Config) { cfg.Storage, cfg.IdleAfter = &discardStore{}, time.Hour })
+	c := newHostFixture(b, nil, func(cfg *Config) {
+		cfg.Storage = &discardStore{}
+		cfg.IdleAfter = time.Hour
+	})
 	acts := []*Act{Say("a message of about fifty bytes, as people write them")}
 	var wave sync.WaitGroup
 	for i := range entities {

@@ -116,14 +116,17 @@ func (n *clockAnchor) jump(to time.Time) {
 	if by := to.Sub(n.at); by > maxClockOffset && n.uncertainSince != 0 && n.uncertainSince < n.at.UnixMilli() {
 		lags = append(lags, &entity.ClockLag{From: n.uncertainSince, Through: n.at.UnixMilli(), By: by.Milliseconds()})
 	}
-	n.at, n.uncertainSince, n.lags = to, 0, lags[max(0, len(lags)-maxLags):]
+	n.at = to
+	n.uncertainSince = 0
+	n.lags = lags[max(0, len(lags)-maxLags):]
 }
 
 // start initializes the time from the last commit, or from the system clock if the operator has confirmed
 // it (right). It returns the result of adjust.
 func (k *serverClock) start(clock Clock, last entity.CommitMeta, right bool) (jumped time.Duration) {
 	w := clock.Status()
-	k.clock, k.boot = clock, w.Boot
+	k.clock = clock
+	k.boot = w.Boot
 	machine := clock.Now().Round(0)
 	now := &clockAnchor{at: last.At, elapsed: clock.Elapsed(), uncertainSince: last.UncertainSince, lags: last.Lags}
 	now.slept = w.Uptime - now.elapsed
@@ -131,10 +134,12 @@ func (k *serverClock) start(clock Clock, last entity.CommitMeta, right bool) (ju
 	case right || last.At.IsZero():
 		now.jump(machine)
 	case w.Boot != 0 && w.Boot == last.Boot && w.Uptime >= last.Uptime:
-		now.at, now.synced = last.At.Add(w.Uptime-last.Uptime), last.Synced
+		now.at = last.At.Add(w.Uptime - last.Uptime)
+		now.synced = last.Synced
 	default:
 		now.uncertainSince = cmp.Or(now.uncertainSince, last.At.UnixMilli())
-		if now.guessed = machine.Before(last.At) || machine.Sub(last.At) > maxClockOffset; !now.guessed {
+		now.guessed = machine.Before(last.At) || machine.Sub(last.At) > maxClockOffset
+		if !now.guessed {
 			now.at = machine
 		}
 	}
@@ -164,24 +169,31 @@ func (k *serverClock) offset() time.Duration {
 func (k *serverClock) adjust() (jumped time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	w, old := k.clock.Status(), k.anchor.Load()
+	w := k.clock.Status()
+	old := k.anchor.Load()
 	now := &clockAnchor{elapsed: k.clock.Elapsed(), slept: old.slept, synced: old.synced, guessed: old.guessed, uncertainSince: old.uncertainSince, lags: old.lags}
 	now.at = old.after(now.elapsed)
 	if slept := w.Uptime - now.elapsed; w.Boot != 0 && slept-old.slept >= minSleep {
-		now.at, now.slept = now.at.Add(slept-old.slept), slept
+		now.at = now.at.Add(slept - old.slept)
+		now.slept = slept
 	}
 	off := k.clock.Now().Round(0).Sub(now.at)
 	switch {
 	case off.Abs() <= maxClockOffset:
-		now.offset, now.synced, now.guessed = off, old.synced || w.Synced, false
+		now.offset = off
+		now.synced = old.synced || w.Synced
+		now.guessed = false
 		if now.synced || now.at.UnixMilli()-now.uncertainSince > uncertainPeriod.Milliseconds() {
 			now.uncertainSince = 0
 		}
 	case w.Synced && !old.synced && off.Abs() <= maxAutoJump:
 		now.jump(now.at.Add(off))
-		now.synced, now.guessed, jumped = true, false, off
+		now.synced = true
+		now.guessed = false
+		jumped = off
 	default:
-		now.rejected, now.uncertainSince = true, cmp.Or(now.uncertainSince, old.at.UnixMilli())
+		now.rejected = true
+		now.uncertainSince = cmp.Or(now.uncertainSince, old.at.UnixMilli())
 	}
 	k.anchor.Store(now)
 	return jumped
@@ -203,7 +215,8 @@ func (k *serverClock) accept() time.Duration {
 func (k *serverClock) follow(leader time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	old, elapsed := k.anchor.Load(), k.clock.Elapsed()
+	old := k.anchor.Load()
+	elapsed := k.clock.Elapsed()
 	if old.guessed || leader.Sub(old.after(elapsed)).Abs() > maxLeaderSkew {
 		k.anchor.Store(&clockAnchor{at: leader, elapsed: elapsed, slept: k.clock.Status().Uptime - elapsed})
 	}
@@ -214,12 +227,18 @@ func (k *serverClock) follow(leader time.Time) {
 func (k *serverClock) takeOver(last entity.CommitMeta) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	now, elapsed := *k.anchor.Load(), k.clock.Elapsed()
-	now.at, now.elapsed, now.offset = now.after(elapsed), elapsed, 0
-	if now.slept = k.clock.Status().Uptime - elapsed; now.at.Before(last.At) {
+	now := *k.anchor.Load()
+	elapsed := k.clock.Elapsed()
+	now.at = now.after(elapsed)
+	now.elapsed = elapsed
+	now.offset = 0
+	now.slept = k.clock.Status().Uptime - elapsed
+	if now.at.Before(last.At) {
 		now.at = last.At
 	}
-	now.synced, now.uncertainSince, now.lags = last.Synced && !now.guessed, cmp.Or(last.UncertainSince, now.uncertainSince), last.Lags
+	now.synced = last.Synced && !now.guessed
+	now.uncertainSince = cmp.Or(last.UncertainSince, now.uncertainSince)
+	now.lags = last.Lags
 	k.anchor.Store(&now)
 }
 
@@ -233,7 +252,8 @@ func (r *Replica) FollowClock(leader time.Time) {
 
 // commitMeta returns the metadata to store with a commit.
 func (k *serverClock) commitMeta() entity.CommitMeta {
-	n, elapsed := k.anchor.Load(), k.clock.Elapsed()
+	n := k.anchor.Load()
+	elapsed := k.clock.Elapsed()
 	k.lastCommit.Store(int64(elapsed))
 	m := entity.CommitMeta{At: n.after(elapsed), Boot: k.boot, Uptime: elapsed + n.slept, Synced: n.synced, Lags: n.lags}
 	if n.rejected { // Persist the uncertainty only if the clocks actually disagree.
@@ -253,7 +273,8 @@ func (r *Replica) Now() time.Time {
 // MaxNow returns the later of the server's time and the system clock, since an untrusted clock may still
 // be correct.
 func (r *Replica) MaxNow() time.Time {
-	now, clock := r.Now(), r.Clock.Now().Round(0)
+	now := r.Now()
+	clock := r.Clock.Now().Round(0)
 	if clock.After(now) {
 		return clock
 	}

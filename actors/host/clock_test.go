@@ -141,7 +141,8 @@ func TestClock_TrustsTimeServersOnce(t *testing.T) {
 	n := newNode(t)
 	n.wantTime("at first", n.wall)
 	right := n.wall.AddDate(0, 2, 0)
-	n.wall, n.clockStatus.Boot = right, 2
+	n.wall = right
+	n.clockStatus.Boot = 2
 	n.start()
 	if !n.ClockGuessed() {
 		t.Error("the time is known before they are found")
@@ -162,7 +163,8 @@ func TestClock_CorrectAfterSuspend(t *testing.T) {
 	n := newNode(t)
 	n.clockStatus.Boot = 1
 	n.start()
-	n.wall, n.clockStatus.Uptime = n.wall.Add(9*time.Hour), n.clockStatus.Uptime+9*time.Hour
+	n.wall = n.wall.Add(9 * time.Hour)
+	n.clockStatus.Uptime = n.clockStatus.Uptime + 9*time.Hour
 	n.Tick()
 	n.wantTime("in the morning", n.wall)
 	n.wantOff("in the morning", 0)
@@ -192,10 +194,21 @@ func TestClock_LagCausesNoEarlyDeletion(t *testing.T) {
 		knows   bool // the machine has a clock that goes on without power
 		correct func(*node)
 	}{
-		"an operator":  {true, func(n *node) { n.AcceptClock() }},
-		"a restart":    {true, func(n *node) { n.start(); n.AcceptClock() }},
-		"a flag":       {true, func(n *node) { n.config.TrustClock = true; n.start(); n.config.TrustClock = false }},
-		"time servers": {false, func(n *node) { n.wall, n.clockStatus.Synced = n.wall.Add(off), true; n.Tick() }},
+		"an operator": {true, func(n *node) { n.AcceptClock() }},
+		"a restart": {true, func(n *node) {
+			n.start()
+			n.AcceptClock()
+		}},
+		"a flag": {true, func(n *node) {
+			n.config.TrustClock = true
+			n.start()
+			n.config.TrustClock = false
+		}},
+		"time servers": {false, func(n *node) {
+			n.wall = n.wall.Add(off)
+			n.clockStatus.Synced = true
+			n.Tick()
+		}},
 	} {
 		n := newNode(t)
 		n.clockStatus.Boot = 1

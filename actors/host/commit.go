@@ -81,7 +81,8 @@ func (c *Core) Take() *Group {
 		taken := g.add(s.queue)
 		left := copy(s.queue, s.queue[taken:])
 		clear(s.queue[left:])
-		if s.queue = s.queue[:left]; left == 0 && cap(s.queue) > maxKept {
+		s.queue = s.queue[:left]
+		if left == 0 && cap(s.queue) > maxKept {
 			s.queue = nil
 		}
 		s.mu.Unlock()
@@ -119,13 +120,15 @@ func (c *Core) Sync(g *Group) error {
 	}
 	row, journaled := c.consumers.journal.Row(revision)
 	if len(g.writes) > 0 {
-		if c.revision, g.revision = revision, revision; journaled {
+		c.revision, g.revision = revision, revision
+		if journaled {
 			g.writes = append(g.writes, row)
 		}
 		g.writes = append(g.writes, entity.RevisionRow(revision, c.commitMeta()))
 		c.metrics.groups.Observe(float64(len(g.items)))
 	}
-	switch g.shared = c.replicatedLog != nil; {
+	g.shared = c.replicatedLog != nil
+	switch {
 	case g.shared:
 		return c.replicate(g, journaled)
 	case len(g.writes) == 0:
@@ -181,7 +184,8 @@ func (c *Core) Release(g *Group) {
 		}
 		// Queue tells before publishing events. A user who connects in between misses the events, so
 		// InitialPositions must be able to wait for the tells.
-		if c.outbox.released(it); g.shared {
+		c.outbox.released(it)
+		if g.shared {
 			signals = append(signals, it.out.Signals...)
 		} else {
 			c.publishAll(it.out.Events)

@@ -161,7 +161,8 @@ func (a *pendingRecipients) add(user entity.Ref, now time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.users == nil {
-		a.users, a.since = map[entity.Ref]bool{}, now
+		a.users = map[entity.Ref]bool{}
+		a.since = now
 	}
 	a.users[user] = true
 }

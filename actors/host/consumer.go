@@ -112,12 +112,14 @@ const (
 // commit, or with a backfill. Its starting point is committed before any other write.
 func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 	cs := &c.consumers
-	cs.core, cs.byName = c, map[string]*consumerRunner{}
+	cs.core = c
+	cs.byName = map[string]*consumerRunner{}
 	if c.indexConsumer != nil && c.replicatedLog != nil {
 		kept, _ := c.journalStart(at)
 		cs.dropped.Store(kept) // An upper bound, stored by an earlier leader.
 	}
-	before, begins := at.Consumers, false
+	before := at.Consumers
+	begins := false
 	for _, name := range slices.Sorted(maps.Keys(c.Consumers)) {
 		declared := c.Registry.Consumer(name)
 		if declared == nil {
@@ -133,7 +135,9 @@ func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 		come := f.progress.Load()
 		f.startedTenants.Store(&come.Begun)
 		f.wanted.Store(c.journaled.Load())
-		f.commit, f.backfillKey, f.stuckAt = come.Commit, come.Read, come.StuckAt
+		f.commit = come.Commit
+		f.backfillKey = come.Read
+		f.stuckAt = come.StuckAt
 		cs.byName[name], cs.all = f, append(cs.all, f)
 	}
 	if !begins {
@@ -167,7 +171,8 @@ func (cs *consumerSet) progress() (all []*entity.Progress) {
 // indexed returns the last commit that every node's index has read, or false if no node has an index.
 func (cs *consumerSet) indexed() (commit uint64, any bool) {
 	c := cs.core
-	if commit, any = c.Indexed(); c.indexConsumer == nil || c.OthersIndexed == nil {
+	commit, any = c.Indexed()
+	if c.indexConsumer == nil || c.OthersIndexed == nil {
 		return commit, any
 	}
 	others, some := c.OthersIndexed()
@@ -211,12 +216,14 @@ func (cs *consumerSet) released(revision uint64) {
 // tick spills slow events to the outbox, and trims the part of the journal that all consumers have
 // handled. The same commit stores their progress.
 func (cs *consumerSet) tick() {
-	done, changed := cs.core.journaled.Load(), false
+	done := cs.core.journaled.Load()
+	changed := false
 	for _, f := range cs.all {
 		f.spillSlow()
 		f.wake()
 		come := f.progress.Load()
-		done, changed = min(done, come.Commit), changed || come != f.stored.Load()
+		done = min(done, come.Commit)
+		changed = changed || come != f.stored.Load()
 	}
 	if commit, any := cs.indexed(); any {
 		done = min(done, commit)
@@ -247,7 +254,8 @@ func (f *consumerRunner) read() {
 	view := f.core.Storage.Snapshot()
 	defer f.core.closeView(view)
 	var events []entity.JournalEntry
-	before, stuckAt := f.commit, f.stuckAt
+	before := f.commit
+	stuckAt := f.stuckAt
 	if durable := min(f.core.published.Load(), f.core.journaled.Load()); f.wanted.Load() <= f.commit { // wanted must be loaded last.
 		f.commit = max(f.commit, durable) // Skip commits with no events for this consumer.
 	}
@@ -262,7 +270,8 @@ func (f *consumerRunner) read() {
 		return len(events) < room
 	})
 	f.trackStall(view, err)
-	recent, walks := len(events), f.backfillKey != nil
+	recent := len(events)
+	walks := f.backfillKey != nil
 	if now := f.core.Clock.Elapsed(); err == nil && walks && recent < room && past > 0 && now-f.lastBackfill >= backfillPause {
 		f.lastBackfill = now
 		events, err = f.readLogs(view, events, past)
@@ -282,7 +291,8 @@ func (f *consumerRunner) trackStall(view entity.Reader, err error) {
 	case f.stuckAt == 0 || f.stuckAt > now:
 		f.stuckAt = now
 	case now-f.stuckAt >= maxStuck.Milliseconds():
-		from, last := f.commit, f.core.journaled.Load()
+		from := f.commit
+		last := f.core.journaled.Load()
 		for step := uint64(1); err != nil && f.commit < last; step *= 2 {
 			f.commit = min(last, f.commit+step)
 			err = entity.ReadJournal(view, f.commit, func(uint64, []entity.JournalEntry) bool { return false })
@@ -321,7 +331,8 @@ func (f *consumerRunner) capacity() (all, past int) {
 // readLogs appends backfilled events in key order. It must use the same view as the journal read, so that
 // no event is missed between the two.
 func (f *consumerRunner) readLogs(view entity.Reader, events []entity.JournalEntry, room int) ([]entity.JournalEntry, error) {
-	rows, ended := 0, true
+	rows := 0
+	ended := true
 	err := entity.ReadLogs(view, f.backfillKey, func(key entity.Key, e entity.JournalEntry) bool {
 		f.backfillKey = slices.Clone(key)
 		if f.wants(e) {
@@ -363,7 +374,8 @@ func (f *consumerRunner) add(events []entity.JournalEntry, recent, room int) {
 	f.mu.Lock()
 	f.pages = append(f.pages, p)
 	f.held += len(events)
-	switch f.pause = recent < room && f.backfillKey != nil; {
+	f.pause = recent < room && f.backfillKey != nil
+	switch {
 	case f.pause:
 		f.resumeAt = maxBackfillEvents / 2
 	case recent >= room:
@@ -391,7 +403,8 @@ func (f *consumerRunner) add(events []entity.JournalEntry, recent, room int) {
 // f.mu must be held.
 func (f *consumerRunner) queue(e entity.JournalEntry, one queuedEvent) *eventQueue {
 	l := f.queues[e.Ref]
-	last, waits := uint64(0), l != nil
+	last := uint64(0)
+	waits := l != nil
 	if waits {
 		last = l.events[len(l.events)-1].seq
 	} else {
@@ -517,7 +530,8 @@ func (f *consumerRunner) store(ref entity.Ref, l *eventQueue, t *entity.Tell) {
 // dequeue removes the first event of a queue. f.mu must be held.
 func (f *consumerRunner) dequeue(ref entity.Ref, l *eventQueue) {
 	f.done(l.events[0])
-	if l.events = l.events[1:]; len(l.events) == 0 {
+	l.events = l.events[1:]
+	if len(l.events) == 0 {
 		delete(f.queues, ref)
 	}
 	f.advance()

@@ -62,7 +62,10 @@ func (o *fakeConsumer) finish(err error) {
 func newFakeConsumer(t *testing.T) (*node, *fakeConsumer) {
 	t.Helper()
 	o := &fakeConsumer{}
-	return newNode(t, func(c *Config) { c.Consumers, c.Resolver = map[string]Consumer{"clerk": o}, o }), o
+	return newNode(t, func(c *Config) {
+		c.Consumers = map[string]Consumer{"clerk": o}
+		c.Resolver = o
+	}), o
 }
 
 func (o *fakeConsumer) want(t *testing.T, what string, want ...string) {
@@ -280,7 +283,8 @@ func TestConsumer_EventsWaitWhileItIsMissing(t *testing.T) {
 	n.pass(TaskRetryWindow.Of(n.config.Tenants["acme"]) + time.Hour)
 	n.settle()
 	n.wantRows("with nobody", 1, 0, 0)
-	o.asked, o.open = nil, nil
+	o.asked = nil
+	o.open = nil
 	n.config.Consumers = map[string]Consumer{"clerk": o}
 	n.start()
 	o.want(t, "when there is somebody, old as it is", "1/1")
@@ -370,7 +374,8 @@ func TestConsumer_BacklogStaysOnDiskAndInOrder(t *testing.T) {
 	for range 30 {
 		var acts []*Act
 		for range 100 {
-			acts, want = append(acts, Say("x")), append(want, fmt.Sprint("1/", len(want)))
+			acts = append(acts, Say("x"))
+			want = append(want, fmt.Sprint("1/", len(want)))
 		}
 		n.submit("a", 1, acts...)
 	}
@@ -380,7 +385,8 @@ func TestConsumer_BacklogStaysOnDiskAndInOrder(t *testing.T) {
 	most := 0
 	for len(o.open) > 0 {
 		most = max(most, n.inMemory())
-		if o.finish(nil); len(o.asked)%7 == 0 && len(o.asked) < 2000 { // More come meanwhile.
+		o.finish(nil)
+		if len(o.asked)%7 == 0 && len(o.asked) < 2000 { // More come meanwhile.
 			want = append(want, fmt.Sprint("1/", len(want)))
 			n.submit("a", 1, Say("more"))
 		}
@@ -435,7 +441,8 @@ func TestConsumer_NotWokenByUnrelatedEvents(t *testing.T) {
 	}
 	n.submit("a", 1, Note(1))
 	n.run()
-	if n.commit(); len(n.queries) != 0 {
+	n.commit()
+	if len(n.queries) != 0 {
 		t.Error("it was woken")
 	}
 	n.Tick()
@@ -537,7 +544,8 @@ func TestConsumer_BackfillsWhileHandlingNewEvents(t *testing.T) {
 	n.start()
 	for i := 0; i < 3000 || len(r.open) > 0; i++ {
 		if i%500 == 499 && i < 2000 {
-			r.open, r.asked = nil, nil
+			r.open = nil
+			r.asked = nil
 			n.start()
 		}
 		if i < 2000 {

@@ -262,7 +262,8 @@ func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the last commit: %w", err)
 	}
-	if c.revision = revision; log != nil {
+	c.revision = revision
+	if log != nil {
 		c.time.takeOver(last)
 	}
 	if last.Refiring || last.At.Sub(c.Now()) > maxLate {

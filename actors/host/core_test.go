@@ -131,7 +131,8 @@ func TestQuery_FullPoolRefuses(t *testing.T) {
 
 func TestQuery_PositionsAndPagesAreDurable(t *testing.T) {
 	n := newNode(t)
-	ann, one := n.caller("acme", "ann"), entity.Conversation(n.tenant("acme"), 1)
+	ann := n.caller("acme", "ann")
+	one := entity.Conversation(n.tenant("acme"), 1)
 	n.numbers(1, Say("x"))
 	n.submit("pending", 1, Say("y"))
 	n.run()

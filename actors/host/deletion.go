@@ -58,8 +58,10 @@ func (d *Deletions) splitPending(version uint64) (through, after []entity.Tenant
 func (r *Replica) readDeletions(view entity.Reader) error {
 	next := &Deletions{rows: map[entity.Tenant]*pb.StoredTenant{}}
 	err := entity.ReadStoredTenants(view, r.registryVersion.Load(), func(row *pb.StoredTenant) {
-		if r.registryVersion.Store(row.Version); row.State == pb.StoredTenant_DELETING || row.State == pb.StoredTenant_DELETED {
-			next.Version, next.rows[entity.Tenant(row.Number)] = row.Version, row
+		r.registryVersion.Store(row.Version)
+		if row.State == pb.StoredTenant_DELETING || row.State == pb.StoredTenant_DELETED {
+			next.Version = row.Version
+			next.rows[entity.Tenant(row.Number)] = row
 		}
 	})
 	if err != nil {
@@ -134,7 +136,8 @@ func (d *tenantDeleter) runBatch() {
 			d.busy.Store(false)
 			return
 		}
-		d.tenants, d.shard = pending[:min(len(pending), maxDeletedPerCommit)], 0
+		d.tenants = pending[:min(len(pending), maxDeletedPerCommit)]
+		d.shard = 0
 		d.version = all.rows[d.tenants[len(d.tenants)-1]].Version
 	}
 	it := commitItem{deletesTenants: true, after: d.finish}
@@ -160,7 +163,8 @@ func (d *tenantDeleter) nextTimers() (writes []entity.Write) {
 	defer c.closeView(view)
 	for left := c.MaxScannedTimers; d.shard < entity.Shards; d.shard, d.last = d.shard+1, nil {
 		err := entity.TimersAfter(view, d.shard, d.last, func(timer entity.DueTimer) bool {
-			if d.last = &timer; slices.Contains(d.tenants, timer.Ref.Tenant) {
+			d.last = &timer
+			if slices.Contains(d.tenants, timer.Ref.Tenant) {
 				writes = append(writes, entity.DropTimer(&timer)...)
 			}
 			left--
@@ -180,7 +184,8 @@ func (d *tenantDeleter) nextTimers() (writes []entity.Write) {
 // finish ends a pass once the rows are durably deleted. A tenant that it fails to mark as DELETED is part
 // of a later pass. With several replica sets, Core.FinishDeletions marks the tenants instead.
 func (d *tenantDeleter) finish() {
-	c, tenants := d.core, d.tenants
+	c := d.core
+	tenants := d.tenants
 	c.outbox.dropTenants(tenants)
 	d.tenants = nil
 	for _, t := range tenants {
@@ -216,7 +221,8 @@ func (o *outbox) dropTenants(tenants []entity.Tenant) {
 	o.mu.Lock()
 	for of, q := range o.pairs {
 		if slices.Contains(tenants, of.from.Tenant) {
-			heads, q.held = append(heads, q.tells[0]), false
+			heads = append(heads, q.tells[0])
+			q.held = false
 		}
 	}
 	o.mu.Unlock()
@@ -239,7 +245,8 @@ func (o *outbox) dropTenants(tenants []entity.Tenant) {
 	}
 	for by, b := range o.backlogs {
 		if slices.Contains(tenants, by.Tenant) {
-			if delete(o.backlogs, by); b.overLimit() {
+			delete(o.backlogs, by)
+			if b.overLimit() {
 				o.overLimit.Add(-1)
 			}
 		}
@@ -264,7 +271,8 @@ func (ix *indexer) unindexDeleted() (writes []entity.Write) {
 	}
 	rows := ix.replica.Deletions().After(ix.deletions)
 	for _, row := range rows[:min(len(rows), maxDeletedPerCommit)] {
-		writes, ix.deletions = append(writes, entity.UnindexTenant(entity.Tenant(row.Number))...), row.Version
+		writes = append(writes, entity.UnindexTenant(entity.Tenant(row.Number))...)
+		ix.deletions = row.Version
 	}
 	return append(writes, entity.IndexDeletionsRow(ix.deletions))
 }

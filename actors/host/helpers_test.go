@@ -74,7 +74,9 @@ func newNode(t *testing.T, change ...func(*Config)) *node {
 // committed is gone.
 func (n *node) start() {
 	n.t.Helper()
-	n.turns, n.queries, n.timers = nil, nil, nil
+	n.turns = nil
+	n.queries = nil
+	n.timers = nil
 	core, err := NewCore(n.config)
 	if err != nil {
 		n.t.Fatal(err)
@@ -139,7 +141,9 @@ func (n *node) Status() ClockStatus    { return n.clockStatus }
 
 // pass lets time pass by both clocks, and what was due happens.
 func (n *node) pass(d time.Duration) {
-	n.wall, n.elapsed, n.clockStatus.Uptime = n.wall.Add(d), n.elapsed+d, n.clockStatus.Uptime+d
+	n.wall = n.wall.Add(d)
+	n.elapsed = n.elapsed + d
+	n.clockStatus.Uptime = n.clockStatus.Uptime + d
 	due := n.timers
 	n.timers = nil
 	for _, t := range due {
@@ -302,7 +306,9 @@ func (n *node) wantNumbers(what string, got []uint64, want ...uint64) {
 // sharing returns two counters of one shard, and a third of another.
 func (n *node) sharing() (a, b, c uint64) {
 	shard := func(id uint64) uint16 { return entity.Conversation(n.tenant("acme"), id).Shard() }
-	a, b, c = 1, 2, 2
+	a = 1
+	b = 2
+	c = 2
 	for shard(b) != shard(a) {
 		b++
 	}

@@ -86,7 +86,8 @@ func (r *Reader) Lead(log ReplicatedLog, lost func(error)) (*Host, error) {
 	registry := h.system.ProcessRegistry.LocalPIDs
 	registry.LocalPIDs = slices.Clone(registry.LocalPIDs[:registryBuckets])
 	core, err := r.NewCore(actorScheduler{h}, log)
-	if h.Core = core; err != nil {
+	h.Core = core
+	if err != nil {
 		cancel()
 		h.system.Shutdown()
 		return nil, err
@@ -122,7 +123,8 @@ func (h *Host) Submit(call *entity.Call, done func(entity.Result)) {
 // Stop shuts down gracefully. It rejects new calls and queries, and waits for accepted ones until ctx is
 // done.
 func (h *Host) Stop(ctx context.Context) error {
-	if h.draining.Store(true); h.ownsReader {
+	h.draining.Store(true)
+	if h.ownsReader {
 		h.reader.Drain()
 	}
 	tick := time.NewTicker(5 * time.Millisecond)
@@ -135,7 +137,8 @@ func (h *Host) Stop(ctx context.Context) error {
 			err = fmt.Errorf("calls still in flight: %w", ctx.Err())
 		}
 	}
-	if h.Abandon(); h.ownsReader {
+	h.Abandon()
+	if h.ownsReader {
 		h.reader.Stop()
 	}
 	return err
@@ -268,7 +271,8 @@ func (t *entityActor) Receive(ctx actor.Context) {
 		}
 	}()
 	t.activation.Run(j)
-	if t.ran++; t.ran%turnsPerWorker == 0 {
+	t.ran++
+	if t.ran%turnsPerWorker == 0 {
 		t.workers.addWorker()
 	}
 }

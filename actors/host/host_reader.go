@@ -24,7 +24,8 @@ type Reader struct {
 // Open runs a Replica until Stop. It overrides cfg.Scheduler. cfg.Clock defaults to SystemClock.
 func Open(cfg Config) (r *Reader, err error) {
 	r = &Reader{queries: make(chan func(), maxWaiting+1)} // One more for timers.tick.
-	if cfg.Scheduler = (queryPool{r: r}); cfg.Clock == nil {
+	cfg.Scheduler = (queryPool{r: r})
+	if cfg.Clock == nil {
 		cfg.Clock = SystemClock()
 	}
 	if r.Replica, err = NewReplica(cfg); err != nil {
@@ -94,7 +95,8 @@ func (r *Reader) index(ctx context.Context) {
 		}
 		began := time.Now()
 		more := (r.IndexPaused == nil || !r.IndexPaused()) && r.IndexSome()
-		if rest = indexIdleFactor * time.Since(began); !more {
+		rest = indexIdleFactor * time.Since(began)
+		if !more {
 			rest = max(rest, indexInterval)
 		}
 	}

@@ -227,7 +227,8 @@ func TestHost_StopDrainsAcceptedCalls(t *testing.T) {
 		})
 		asked := false
 		c.Replay(c.caller("ann"), nil, entity.Conversation(c.caller("ann").Tenant, 1), 0, 1, func(p entity.Page) {
-			if asked = true; p.Err == nil || p.Err.Code != entity.Overloaded {
+			asked = true
+			if p.Err == nil || p.Err.Code != entity.Overloaded {
 				t.Errorf("a page after Stop: %v", p.Err)
 			}
 		})

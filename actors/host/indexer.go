@@ -86,7 +86,8 @@ func (r *Replica) openIndex(revision uint64, last entity.CommitMeta) error {
 	}
 	err = errors.Join(err, entity.ReadIndexDeltas(view, func(ref entity.Ref, delta entity.IndexDelta) {
 		job := ix.jobs.jobFor(ref, r.Clock.Elapsed())
-		job.delta, job.stored = delta, true
+		job.delta = delta
+		job.stored = true
 	}))
 	r.closeView(view)
 	come := &entity.Progress{}
@@ -133,7 +134,8 @@ func (ix *indexer) restart(because string, commit uint64) error {
 	if commit > 0 {
 		ix.replica.Log.Info("building the search index; searches find only recent messages until it is done", "because", because)
 	}
-	ix.jobs, ix.deletions = indexQueue{}, 0
+	ix.jobs = indexQueue{}
+	ix.deletions = 0
 	ix.progress.Store(&entity.Progress{Commit: commit, Read: []byte{0}})
 	if err := ix.replica.Index.Discard(); err != nil {
 		return fmt.Errorf("discard the search index: %w", err)
@@ -153,7 +155,8 @@ func (r *Replica) IndexStatus() (s IndexStatus, ok bool) {
 		return s, false
 	}
 	come := r.indexer.progress.Load()
-	if s.Built = 1; come.Read != nil {
+	s.Built = 1
+	if come.Read != nil {
 		s.Built = min(entity.FractionBefore(come.Read), 0.99)
 	} else if r.indexer.building.Load() {
 		s.Built = 0.99
@@ -274,7 +277,9 @@ func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 	if len(ix.jobs.all) >= c.MaxIndexJobs {
 		return false, nil
 	}
-	view, now, events := c.Storage.Snapshot(), c.Clock.Elapsed(), 0
+	view := c.Storage.Snapshot()
+	now := c.Clock.Elapsed()
+	events := 0
 	defer c.closeView(view)
 	_, last, _ := entity.ReadRevision(view) // Other readers of this row report corruption.
 	if kept, _ := c.journalStart(last); kept > until.Commit {
@@ -290,7 +295,8 @@ func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 				c.Registry.AddToDelta(&job.delta, e)
 			}
 		}
-		until.Commit, events = commit, events+len(all)
+		until.Commit = commit
+		events = events + len(all)
 		return events < maxIndexedEvents
 	})
 	if _, builds := ix.jobs.status(now); !builds {
@@ -303,11 +309,13 @@ func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time.Duration) {
 	for logs := 0; until.Read != nil && logs < maxIndexedLogs; logs++ {
 		ref, next, err := entity.NextLog(view, until.Read)
-		if ix.replica.recordReadFault(ref, err); err != nil { // Skip the shard; `kith verify` reports the damage.
+		ix.replica.recordReadFault(ref, err)
+		if err != nil { // Skip the shard; `kith verify` reports the damage.
 			next = entity.SkipShard(until.Read)
 		} else if next != nil && ref.Kind == ix.Index.On {
 			job := ix.jobs.jobFor(ref, now)
-			job.delta.Last, job.backfill = math.MaxUint64, true
+			job.delta.Last = math.MaxUint64
+			job.backfill = true
 		}
 		until.Read = next
 	}
@@ -316,7 +324,8 @@ func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time
 // runJobs runs queued jobs for about indexBatchTime, and returns their writes.
 func (ix *indexer) runJobs() (all []entity.Write) {
 	c := ix.replica
-	view, index := c.Storage.Snapshot(), c.Index.Snapshot()
+	view := c.Storage.Snapshot()
+	index := c.Index.Snapshot()
 	defer c.closeView(view)
 	defer c.closeView(index)
 	var unfinished []*indexJob // These cannot continue until their writes are committed.
@@ -325,7 +334,8 @@ func (ix *indexer) runJobs() (all []entity.Write) {
 		if job == nil {
 			break
 		}
-		writes, more := []entity.Write(nil), true
+		writes := []entity.Write(nil)
+		more := true
 		switch {
 		case c.Deletions().Has(job.ref.Tenant), !c.Owns(job.ref):
 			more = false
@@ -336,11 +346,14 @@ func (ix *indexer) runJobs() (all []entity.Write) {
 			writes, more, fault = c.Registry.UpdateIndex(ix.Index, view, index, job.ref, &job.delta)
 			c.recordReadFault(job.ref, fault) // One corrupt log must not stop indexing.
 		}
-		if all, job.done = append(all, writes...), !more; more {
+		all = append(all, writes...)
+		job.done = !more
+		if more {
 			unfinished = append(unfinished, job)
 		}
 		took := c.Clock.Elapsed() - began - now
-		line.spent, now = line.spent+took, now+took
+		line.spent = line.spent + took
+		now = now + took
 	}
 	for _, job := range unfinished {
 		ix.jobs.queue(job, true)

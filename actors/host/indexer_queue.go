@@ -42,7 +42,8 @@ const maxChanges = 16 << 10
 // jobFor returns an entity's job, creating it if needed, and marks it as modified.
 func (q *indexQueue) jobFor(ref entity.Ref, now time.Duration) *indexJob {
 	if q.all == nil {
-		q.all, q.touched = map[entity.Ref]*indexJob{}, map[*indexJob]bool{}
+		q.all = map[entity.Ref]*indexJob{}
+		q.touched = map[*indexJob]bool{}
 	}
 	job := q.all[ref]
 	if job == nil {
@@ -91,7 +92,8 @@ func (q *indexQueue) rows(writes []entity.Write) []entity.Write {
 	for job := range q.touched {
 		switch {
 		case !job.done:
-			writes, job.stored = append(writes, entity.IndexDeltaRow(job.ref, &job.delta)), true
+			writes = append(writes, entity.IndexDeltaRow(job.ref, &job.delta))
+			job.stored = true
 			continue
 		case job.stored:
 			writes = append(writes, entity.IndexDeltaRow(job.ref, nil))
@@ -106,7 +108,8 @@ func (q *indexQueue) rows(writes []entity.Write) []entity.Write {
 // status returns when the oldest job was queued (now if there is none), and whether any job is a backfill.
 func (q *indexQueue) status(now time.Duration) (oldest time.Duration, builds bool) {
 	for _, job := range q.all {
-		now, builds = min(now, job.since), builds || job.backfill
+		now = min(now, job.since)
+		builds = builds || job.backfill
 	}
 	return now, builds
 }
@@ -125,7 +128,8 @@ func (q *indexQueue) changed(commit uint64) bool {
 func (q *indexQueue) dropChanged(commit uint64) (writes []entity.Write) {
 	for _, job := range q.all {
 		if job.changedBy(commit) {
-			writes, q.touched[job] = append(writes, job.drop()), true
+			writes = append(writes, job.drop())
+			q.touched[job] = true
 		}
 	}
 	return writes

@@ -116,7 +116,8 @@ func (c *Core) BudgetUsage(t entity.Tenant) (all []BudgetUsage) {
 
 // Add adds the usage in another replica set. Each set has the full budgets, so the tenant's limit adds up too.
 func (u *BudgetUsage) Add(other BudgetUsage) {
-	u.Bytes, u.TenantLimit = u.Bytes+other.Bytes, u.TenantLimit+other.TenantLimit
+	u.Bytes = u.Bytes + other.Bytes
+	u.TenantLimit = u.TenantLimit + other.TenantLimit
 	for _, a := range other.Top {
 		if i := slices.IndexFunc(u.Top, func(b AccountUsage) bool { return a.User == b.User }); i >= 0 {
 			u.Top[i].Bytes += a.Bytes
@@ -148,7 +149,9 @@ func (r *Replica) dailyBudgetOf(t *tenancy.Tenant, b *dailyBudget) *dailyBudget 
 	b = cmp.Or(b, new(dailyBudget))
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.policy, b.headroom, b.capped = t.Policy, r.Headroom, t.Developer != 0
+	b.policy = t.Policy
+	b.headroom = r.Headroom
+	b.capped = t.Developer != 0
 	return b
 }
 
@@ -175,7 +178,8 @@ func (a *accountCounters) lightOf(c *entity.Call) *int64 {
 
 // remaining returns what is left of the account's budget for a call. The last quarter is the owner's alone.
 func (a *accountCounters) remaining(r resource, c *entity.Call, budget int64) int64 {
-	left, reserve := budget-a.used[r], budget/ownerReserveDivisor
+	left := budget - a.used[r]
+	reserve := budget / ownerReserveDivisor
 	if isOwnedBot(c) {
 		return left - reserve
 	}
@@ -321,7 +325,10 @@ const secondsPerDay = 24 * 60 * 60
 func (b *dailyBudget) lock(now time.Time) {
 	b.mu.Lock()
 	if day := now.Unix() / secondsPerDay; day != b.day || b.accounts == nil {
-		b.day, b.total, b.grace, b.accounts = day, [resourceCount]int64{}, 0, map[uint64]accountCounters{}
+		b.day = day
+		b.total = [resourceCount]int64{}
+		b.grace = 0
+		b.accounts = map[uint64]accountCounters{}
 	}
 }
 
@@ -336,7 +343,8 @@ func (b *dailyBudget) remaining(r resource, c *entity.Call, a accountCounters) (
 		if r == resourceWrites {
 			light = b.lightWrites(*a.lightOf(c), all)
 		}
-		left, err = max(all-tenant/tenantShares, light), resources[r].tenantErr
+		left = max(all-tenant/tenantShares, light)
+		err = resources[r].tenantErr
 	}
 	if own := a.remaining(r, c, account); account > 0 && own <= max(left, 0) && !c.Caller.IsApp() {
 		return own, resources[r].accountErr
@@ -367,7 +375,8 @@ func (b *dailyBudget) limits(r resource) (account, tenant int64) {
 
 // configuredLimits is like limits, for a disk with enough space. b.mu must be held.
 func (b *dailyBudget) configuredLimits(r resource) (account, tenant int64) {
-	account, tenant = int64(resources[r].account.Of(b.policy)), int64(resources[r].tenant.Of(b.policy))
+	account = int64(resources[r].account.Of(b.policy))
+	tenant = int64(resources[r].tenant.Of(b.policy))
 	if share := tenant / tenantShares; share > 0 {
 		account = min(cmp.Or(account, share), share)
 	}
@@ -379,7 +388,8 @@ func (b *dailyBudget) configuredLimits(r resource) (account, tenant int64) {
 func (b *dailyBudget) evictSmallAccounts() {
 	var writes, uploads int64
 	for _, a := range b.accounts {
-		writes, uploads = writes+a.used[resourceWrites], uploads+a.used[resourceUploads]
+		writes = writes + a.used[resourceWrites]
+		uploads = uploads + a.used[resourceUploads]
 	}
 	quarter := int64(len(b.accounts) / 4)
 	maps.DeleteFunc(b.accounts, func(_ uint64, a accountCounters) bool {
@@ -416,9 +426,11 @@ func (c budgetCollector) Collect(to chan<- prometheus.Metric) {
 		b.lock(c.Now())
 		for r := range resourceCount {
 			labels := [2]string{t.Label(), resources[r].name}
-			s, used := all[labels], float64(b.total[r])
+			s := all[labels]
+			used := float64(b.total[r])
 			if _, limit := b.limits(r); s.limit == 0 || limit > 0 && used/float64(limit) > s.used/s.limit {
-				s.used, s.limit = used, float64(limit)
+				s.used = used
+				s.limit = float64(limit)
 			}
 			s.refused += float64(b.refused[r])
 			all[labels] = s

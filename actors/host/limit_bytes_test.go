@@ -79,7 +79,8 @@ func TestDailyBudget_CountsEveryKindOfWrite(t *testing.T) {
 		if n.errorOf(n.kilobyteCall(entity.KeyCaller(n.tenant("acme"), "backend", "ann"))) == nil {
 			t.Errorf("%s: a server key bypasses the user's budget", name)
 		}
-		if n.pass(12 * time.Hour); n.errorOf(flood) != nil {
+		n.pass(12 * time.Hour)
+		if n.errorOf(flood) != nil {
 			t.Errorf("%s: still refused on the next day", name)
 		}
 	}
@@ -209,7 +210,8 @@ func TestDailyBudget_AppsCannotFillDisk(t *testing.T) {
 		t.Errorf("a user of another app could write %d bytes, want 16 MiB", got)
 	}
 
-	app, report := newBudgetFixture(1, func(bool) int64 { return 0 }), &entity.Method{BudgetExempt: true}
+	app := newBudgetFixture(1, func(bool) int64 { return 0 })
+	report := &entity.Method{BudgetExempt: true}
 	for i := range 5000 {
 		app.flood(report, fmt.Sprint("u", i), "phone")
 	}
@@ -249,7 +251,8 @@ func TestDailyBudget_EvictionKeepsLargeAccounts(t *testing.T) {
 	ann := j.call.Caller.Number
 	for range maxTrackedAccounts + 1 {
 		b.charge(j, out, time.Time{})
-		j.call.Caller.Number, out.UploadBytes = j.call.Caller.Number+1, 0
+		j.call.Caller.Number = j.call.Caller.Number + 1
+		out.UploadBytes = 0
 	}
 	if _, kept := b.accounts[ann]; !kept || len(b.accounts) != 1 {
 		t.Errorf("%d accounts are tracked, want only the large one (kept: %t)", len(b.accounts), kept)
@@ -269,7 +272,8 @@ func TestDailyBudget_IsSetInProductionProfiles(t *testing.T) {
 
 func BenchmarkDailyBudget(b *testing.B) {
 	p, _ := policy.Profile("chatters")
-	budget, now := &dailyBudget{policy: &p}, time.Now()
+	budget := &dailyBudget{policy: &p}
+	now := time.Now()
 	j := &Job{call: &entity.Call{Method: &entity.Method{}, Caller: entity.UserCaller(1, "ann", "phone")}}
 	out := &entity.Outcome{Writes: make([]entity.Write, 1)}
 	for b.Loop() {

@@ -50,7 +50,9 @@ func (p *throttle) take(c *entity.Call, now time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.current == nil || now-p.since >= throttlePeriod || len(p.current) >= maxThrottleKeys {
-		p.previous, p.current, p.since = p.current, map[throttleKey]time.Duration{}, now
+		p.previous = p.current
+		p.current = map[throttleKey]time.Duration{}
+		p.since = now
 	}
 	k := throttleKeyOf(c)
 	last, ok := p.current[k]
@@ -98,7 +100,10 @@ func (a *Activation) spend(out *entity.Outcome) {
 	now := a.core.Clock.Elapsed()
 	for _, q := range out.Quotas {
 		if a.quotas[q.Key]-now > time.Duration(q.Burst-1)*q.Every {
-			out.Reply, out.Signals, out.Asks, out.Err = nil, nil, nil, cmp.Or(q.Err, entity.ErrRateLimited)
+			out.Reply = nil
+			out.Signals = nil
+			out.Asks = nil
+			out.Err = cmp.Or(q.Err, entity.ErrRateLimited)
 			return
 		}
 	}

@@ -181,7 +181,8 @@ func TestQuota_GrantsBurstThenRate(t *testing.T) {
 			out := entity.Outcome{Signals: []*entity.Event{{}}, Quotas: []entity.Quota{
 				{Key: speaker, Every: time.Second, Burst: 5}, {Every: time.Second / 2, Burst: burst},
 			}}
-			if b.spend(&out); (out.Err == nil) != (out.Signals != nil) {
+			b.spend(&out)
+			if (out.Err == nil) != (out.Signals != nil) {
 				t.Fatalf("the outcome has the error %v and %d signals", out.Err, len(out.Signals))
 			}
 			count += len(out.Signals)
@@ -203,7 +204,10 @@ func TestQuota_LimitsSearchesBeforeReading(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, granted, refused, asked := newNode(t, func(c *Config) { c.Registry = reg }), 0, 0, 0
+	n := newNode(t, func(c *Config) { c.Registry = reg })
+	granted := 0
+	refused := 0
+	asked := 0
 	for range 60 {
 		for _, device := range []string{"phone", "laptop"} {
 			ann := n.caller("acme", "ann")

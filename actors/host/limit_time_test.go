@@ -23,7 +23,8 @@ func TestTimeBudget_ChargesSlowStepsImmediately(t *testing.T) {
 		for range 15 {
 			n.Submit(n.call(telling), func(entity.Result) {})
 		}
-		if n.settle(); !told && n.elapsed > 5*time.Second {
+		n.settle()
+		if !told && n.elapsed > 5*time.Second {
 			t.Errorf("a burst has run for %v", n.elapsed)
 		}
 		n.Observe = nil
@@ -34,7 +35,8 @@ func TestTimeBudget_ChargesSlowStepsImmediately(t *testing.T) {
 		}
 		got := []bool{refused(n.call(telling)), refused(n.call(&DoRequest{CounterId: 3, Acts: []*Act{To(4, Add("a"))}})), refused(n.callBy(n.caller("acme", "other"), telling))}
 		n.pass(maxPenalty)
-		if got = append(got, refused(n.call(telling))); !slices.Equal(got, want) {
+		got = append(got, refused(n.call(telling)))
+		if !slices.Equal(got, want) {
 			t.Errorf("slow tells: %t. Another tell, one elsewhere, that of another person and a later one are refused: %v, want %v", told, got, want)
 		}
 	}

@@ -55,7 +55,8 @@ func (a *Activation) meterOutcome(j *Job, out *entity.Outcome, now time.Time) {
 	if j.call != nil && isBudgeted(j.call) {
 		c.Bytes = int64(bytesOf(out.Writes)) + out.UploadBytes
 	}
-	if c.ActiveUsers = int64(out.Usage.ActiveUsers); c != (tenancy.Counts{}) {
+	c.ActiveUsers = int64(out.Usage.ActiveUsers)
+	if c != (tenancy.Counts{}) {
 		a.meter.Add(c, now)
 	}
 }

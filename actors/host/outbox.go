@@ -106,7 +106,8 @@ func (o *outbox) add(t *entity.Tell) {
 		return
 	}
 	q := o.pair(t)
-	freed, more := o.join(q, t), q.more
+	freed := o.join(q, t)
+	more := q.more
 	first := q.queue(t) && len(q.tells) == 1
 	o.countSpilled(pairOf(t), more, q.more)
 	o.countBacklog(t, 1)
@@ -123,8 +124,12 @@ func (o *outbox) add(t *entity.Tell) {
 // pair returns the queue for a new tell, and counts the tell. o.mu must be held.
 func (o *outbox) pair(t *entity.Tell) *pairQueue {
 	if o.pairs == nil {
-		o.pairs, o.to, o.sent = map[pair]*pairQueue{}, map[entity.Ref]int{}, map[entity.Ref]int{}
-		o.spilled, o.callers, o.backlogs = map[entity.Ref]int{}, map[entity.Ref]*callerTells{}, map[entity.Ref]backlog{}
+		o.pairs = map[pair]*pairQueue{}
+		o.to = map[entity.Ref]int{}
+		o.sent = map[entity.Ref]int{}
+		o.spilled = map[entity.Ref]int{}
+		o.callers = map[entity.Ref]*callerTells{}
+		o.backlogs = map[entity.Ref]backlog{}
 	}
 	q := o.pairs[pairOf(t)]
 	if q == nil {
@@ -293,7 +298,8 @@ func (o *outbox) released(it *commitItem) {
 
 // delivered handles the result of one attempt to deliver a tell.
 func (o *outbox) delivered(t *entity.Tell, r TellResult) {
-	switch o.finishTurn(t); {
+	o.finishTurn(t)
+	switch {
 	case r.Fault != "":
 		o.panicked(t, r.Fault)
 	case r.ExceededLimit != "":
@@ -401,7 +407,11 @@ func (o *outbox) next(gone *entity.Tell) {
 		o.mu.Unlock()
 		return
 	}
-	q.tells, q.panics, q.waits, q.waiting, q.held = q.tells[1:], 0, 0, false, false
+	q.tells = q.tells[1:]
+	q.panics = 0
+	q.waits = 0
+	q.waiting = false
+	q.held = false
 	q.count--
 	o.countBacklog(gone, -1)
 	if !gone.Replayed {
@@ -416,7 +426,8 @@ func (o *outbox) next(gone *entity.Tell) {
 		following = q.tells[0]
 	} else {
 		delete(o.pairs, pairOf(gone))
-		if o.to[gone.Call.To]--; o.to[gone.Call.To] == 0 {
+		o.to[gone.Call.To]--
+		if o.to[gone.Call.To] == 0 {
 			delete(o.to, gone.Call.To)
 		}
 	}

@@ -52,7 +52,8 @@ func (o *outbox) startAs(q *pairQueue, by entity.Ref) bool {
 		f = &callerTells{caller: by}
 		o.callers[by] = f
 	}
-	if q.held = f.running >= o.core.MaxTellsPerCaller; q.held {
+	q.held = f.running >= o.core.MaxTellsPerCaller
+	if q.held {
 		f.waiting = append(f.waiting, q)
 		return false
 	}
@@ -72,7 +73,8 @@ func (o *outbox) join(q *pairQueue, t *entity.Tell) *entity.Tell {
 		most := slices.MaxFunc(q.callers, func(a, b entity.Ref) int { return o.callers[a].size() - o.callers[b].size() })
 		q.callers = slices.DeleteFunc(q.callers, func(c entity.Ref) bool { return c == most })
 	}
-	if q.callers = append(q.callers, by); q.held && o.startAs(q, by) {
+	q.callers = append(q.callers, by)
+	if q.held && o.startAs(q, by) {
 		return q.tells[0]
 	}
 	return nil
@@ -103,7 +105,8 @@ func (o *outbox) nextOfCaller(t *entity.Tell) *entity.Tell {
 	q.runsIn = nil
 	for f.running--; len(f.waiting) > 0 && f.running < o.core.MaxTellsPerCaller; {
 		next := f.waiting[0]
-		if f.waiting[0], f.waiting = nil, f.waiting[1:]; next.held && o.startAs(next, f.caller) {
+		f.waiting[0], f.waiting = nil, f.waiting[1:]
+		if next.held && o.startAs(next, f.caller) {
 			return next.tells[0]
 		}
 	}
@@ -161,7 +164,8 @@ func (o *outbox) countBacklog(t *entity.Tell, n int) {
 	if t.Call.To.IsExternal() || t.Unknown {
 		return
 	}
-	if o.sent[t.From] += n; o.sent[t.From] == 0 {
+	o.sent[t.From] += n
+	if o.sent[t.From] == 0 {
 		delete(o.sent, t.From)
 	}
 	if t.Call.Caller.Number == 0 {
@@ -173,7 +177,8 @@ func (o *outbox) countBacklog(t *entity.Tell, n int) {
 	if t.From == t.Call.To {
 		is.continuations += n
 	}
-	if o.backlogs[by] = is; is.tells == 0 {
+	o.backlogs[by] = is
+	if is.tells == 0 {
 		delete(o.backlogs, by)
 	}
 	if was.overLimit() != is.overLimit() {
@@ -211,7 +216,8 @@ func (o *outbox) defersTimer(d *entity.DueTimer, passed map[entity.Ref]int) bool
 	if m := o.core.Registry.ByName(d.Method()); m == nil || !m.Yields {
 		return false
 	}
-	if passed[d.Ref]++; passed[d.Ref] == 1 && o.core.Now().Sub(time.UnixMilli(d.At)) >= maxYield {
+	passed[d.Ref]++
+	if passed[d.Ref] == 1 && o.core.Now().Sub(time.UnixMilli(d.At)) >= maxYield {
 		return false
 	}
 	o.mu.Lock()

@@ -68,10 +68,12 @@ func TestOutbox_SharedPairsGetNoExtraTurns(t *testing.T) {
 	n.Submit(n.callBy(n.caller("acme", "accomplice"), &DoRequest{CounterId: 1, RequestId: "r", Acts: acts}), func(entity.Result) {})
 	n.run()
 	n.commit()
-	if n.turns = append(stuck, n.turns...); len(n.turns) != 4 {
+	n.turns = append(stuck, n.turns...)
+	if len(n.turns) != 4 {
 		t.Errorf("%d tells run, want two for each", len(n.turns))
 	}
-	if n.settle(); len(n.outbox.callers) != 0 || n.PendingTells() != 0 {
+	n.settle()
+	if len(n.outbox.callers) != 0 || n.PendingTells() != 0 {
 		t.Errorf("%d floods and %d tells are left", len(n.outbox.callers), n.PendingTells())
 	}
 	n.wantNumbers("the last", n.numbers(19, Get("a")), 2)
@@ -96,7 +98,8 @@ func TestOutbox_YieldingMethodIsRefusedWhileQueueIsLong(t *testing.T) {
 	if here, elsewhere := refused(1), refused(3); !here || elsewhere {
 		t.Errorf("refused behind the tells: %v, elsewhere: %v", here, elsewhere)
 	}
-	if n.settle(); refused(1) {
+	n.settle()
+	if refused(1) {
 		t.Error("it is still refused")
 	}
 	n.settle()
@@ -134,7 +137,8 @@ func TestBackpressure_RefusesCallerWithBacklog(t *testing.T) {
 			t.Errorf("behind %d tells, another one, a message, that of another person and an urgent one are refused: %v, want %v", most, got, want)
 		}
 		n.turns = append(n.turns, stuck...)
-		if n.settle(); len(n.outbox.backlogs) != 0 || n.outbox.overLimit.Load() != 0 || refused(n.call(telling)) {
+		n.settle()
+		if len(n.outbox.backlogs) != 0 || n.outbox.overLimit.Load() != 0 || refused(n.call(telling)) {
 			t.Errorf("after %d tells, %v is still owed", most, n.outbox.backlogs)
 		}
 		n.settle()
@@ -163,7 +167,8 @@ func TestBackpressure_DefersYieldingTimers(t *testing.T) {
 	n.pass(maxYield)
 	n.Tick()
 	n.run()
-	if n.commit(); n.rows(dueTable) != walks-maxYielding-1 {
+	n.commit()
+	if n.rows(dueTable) != walks-maxYielding-1 {
 		t.Errorf("after a long wait %d are left, want one fewer", n.rows(dueTable))
 	}
 	for range 3 {

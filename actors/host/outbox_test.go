@@ -77,7 +77,8 @@ func (n *node) texts(counter uint64) (all []string) {
 			for _, e := range p.Events {
 				all = append(all, e.Body.(*Said).Text)
 			}
-			after, more = p.Through, p.More
+			after = p.Through
+			more = p.More
 		})
 		n.answer()
 	}
@@ -152,7 +153,8 @@ func TestOutbox_DuplicateTakesEffectOnce(t *testing.T) {
 			}
 			next.activation.Run(next.job)
 		}
-		if more = n.commit() || len(n.turns) > 0; !more && len(n.timers) > 0 && n.elapsed < time.Hour {
+		more = n.commit() || len(n.turns) > 0
+		if !more && len(n.timers) > 0 && n.elapsed < time.Hour {
 			n.pass(maxRetryAfter)
 			more = true
 		}
@@ -462,7 +464,8 @@ func TestInbox_SweptInBatches(t *testing.T) {
 		n.Tick()
 		n.settle()
 	}
-	if n.wantRows("after the sweep", 0, 0, 0); ticks < 2 || ticks > 5 {
+	n.wantRows("after the sweep", 0, 0, 0)
+	if ticks < 2 || ticks > 5 {
 		t.Errorf("the sweep took %d ticks, want 2 to 5", ticks)
 	}
 }

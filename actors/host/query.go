@@ -24,7 +24,8 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 		}
 		read := r.beginRead(r.reader(call.To))
 		defer read.end()
-		if read.watchdog.canceled = call.Canceled; !read.Owns(call.To) {
+		read.watchdog.canceled = call.Canceled
+		if !read.Owns(call.To) {
 			done(entity.Result{Err: ErrShardMoved})
 			return
 		}
@@ -129,7 +130,8 @@ func (r *Replica) Replay(viewer entity.Caller, gone func() bool, ref entity.Ref,
 			done(entity.Page{Err: refusal})
 			return
 		}
-		read, page := r.beginRead(r.reader(ref)), entity.Page{Err: ErrShardMoved}
+		read := r.beginRead(r.reader(ref))
+		page := entity.Page{Err: ErrShardMoved}
 		if read.Owns(ref) {
 			page = read.registry.Replay(read.view, ref, viewer, policy, after, limit)
 		}

@@ -82,7 +82,8 @@ func failedPositions(viewer entity.Caller, err *entity.Error) entity.InitialPosi
 // afterTells calls then(true) once an entity has no undelivered incoming tells. It calls then(false) on
 // timeout, or if a tell has an unknown method.
 func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
-	leading, awaited := r.core.Load(), r.recipients.has(ref)
+	leading := r.core.Load()
+	awaited := r.recipients.has(ref)
 	if leading == nil || awaited {
 		then(!awaited)
 		return
@@ -126,7 +127,8 @@ func (v *readContext) addPositions(w *entity.InitialPositions, viewer entity.Cal
 	for _, l := range latest[:min(len(latest), entity.MaxChannels.Of(pol))] {
 		if at, asked := heard[l.Ref]; !sure || asked && at != l.Seq || !asked && returns && l.JoinSeq > own {
 			p := v.position(l.Ref, viewer, pol)
-			p.JoinSeq, p.At = l.JoinSeq, l.At
+			p.JoinSeq = l.JoinSeq
+			p.At = l.At
 			w.Positions = append(w.Positions, p)
 		} else {
 			w.Positions = append(w.Positions, l.Position(l.Subscription))
@@ -158,7 +160,8 @@ func (r *Replica) latestLogs(all []entity.Subscription, heard map[entity.Ref]uin
 	for _, f := range all {
 		at, room := r.heads.get(f.Ref)
 		if room != nil {
-			unknown, rooms = append(unknown, len(found)), append(rooms, room)
+			unknown = append(unknown, len(found))
+			rooms = append(rooms, room)
 		}
 		found = append(found, subscribedLog{f, at})
 	}
@@ -223,7 +226,9 @@ func (h *headCache) update(e *entity.Event) {
 	case e.LastFor != 0 || e.Audience != nil && at.known && at.PushToMembers == e.Audience.Subscribers:
 		delete(s.of, e.Ref)
 	default:
-		at.Seq, at.Revision, at.At = e.Seq, e.Revision, e.At
+		at.Seq = e.Seq
+		at.Revision = e.Revision
+		at.At = e.At
 	}
 }
 
@@ -262,7 +267,9 @@ func (h *headCache) put(ref entity.Ref, room *cachedHead, read entity.LogState) 
 		return read
 	}
 	if room.Seq > read.Seq {
-		read.Seq, read.Revision, read.At = room.Seq, room.Revision, room.At
+		read.Seq = room.Seq
+		read.Revision = room.Revision
+		read.At = room.At
 	}
 	room.LogState, room.known = read, true
 	return read

@@ -99,7 +99,8 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 	if l.tenants == nil {
 		l.tenants = map[entity.Tenant]*tenantQueue{}
 	}
-	l.tenants[t.number], t.lanes[ln.laneKey] = t, ln
+	l.tenants[t.number] = t
+	t.lanes[ln.laneKey] = ln
 	ln.tasks.push(q)
 	l.waiting++
 	l.schedule(ln)
@@ -115,7 +116,8 @@ func (l *fairQueue) next() (q readTask, of *lane, gone []readTask) {
 	for of == nil && l.round.len() > 0 {
 		t := l.round.pop()
 		ln := t.round.pop()
-		if ln.listed = false; t.round.len() > 0 {
+		ln.listed = false
+		if t.round.len() > 0 {
 			l.round.push(t)
 		}
 		for of == nil && ln.tasks.len() > 0 {
@@ -141,7 +143,8 @@ func (l *fairQueue) finish(of *lane) (again bool) {
 	defer l.mu.Unlock()
 	of.running--
 	l.schedule(of)
-	if again = l.turns < l.waiting && l.round.len() > 0; again {
+	again = l.turns < l.waiting && l.round.len() > 0
+	if again {
 		l.turns++
 	}
 	return again
@@ -152,7 +155,8 @@ func (l *fairQueue) schedule(ln *lane) {
 	switch t := ln.tenant; {
 	case ln.listed:
 	case ln.tasks.len() == 0 && ln.running == 0:
-		if delete(t.lanes, ln.laneKey); len(t.lanes) == 0 {
+		delete(t.lanes, ln.laneKey)
+		if len(t.lanes) == 0 {
 			delete(l.tenants, t.number)
 		}
 	case ln.tasks.len() > 0 && (l.maxRunning == 0 || ln.running < l.maxRunning || ln.number == 0):
@@ -176,7 +180,8 @@ func (q *fifo[T]) push(item T) {
 	if q.next > len(q.items)/2 && len(q.items) == cap(q.items) {
 		left := copy(q.items, q.items[q.next:]) // Compact instead of growing.
 		clear(q.items[left:])
-		q.items, q.next = q.items[:left], 0
+		q.items = q.items[:left]
+		q.next = 0
 	}
 	q.items = append(q.items, item)
 }
@@ -184,8 +189,10 @@ func (q *fifo[T]) push(item T) {
 // pop removes and returns the oldest item. The queue must not be empty.
 func (q *fifo[T]) pop() (item T) {
 	q.items[q.next], item = item, q.items[q.next]
-	if q.next++; q.next == len(q.items) {
-		q.items, q.next = q.items[:0], 0
+	q.next++
+	if q.next == len(q.items) {
+		q.items = q.items[:0]
+		q.next = 0
 	}
 	return item
 }

@@ -179,7 +179,8 @@ func TestResult_ReportsCost(t *testing.T) {
 // A query may leave out what has not been written since; so in doubt it has been.
 func TestLastWrites_NeverUnderestimates(t *testing.T) {
 	n := newNode(t)
-	one, two := entity.Conversation(n.tenant("acme"), 1), entity.Conversation(n.tenant("acme"), 2)
+	one := entity.Conversation(n.tenant("acme"), 1)
+	two := entity.Conversation(n.tenant("acme"), 2)
 	n.numbers(1, Say("x"))
 	first := n.revision
 	n.numbers(2, Say("x"))
@@ -200,7 +201,9 @@ func TestFairQueue_SlowUserLeavesWorkersFree(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
 	n.queue.maxRunning = 2
-	running, most, answered := 0, 0, 0
+	running := 0
+	most := 0
+	answered := 0
 	work := func() {
 		for len(n.queries) > 0 {
 			f := n.queries[0]
@@ -214,14 +217,16 @@ func TestFairQueue_SlowUserLeavesWorkersFree(t *testing.T) {
 			most = max(most, running)
 			n.heard = nil
 			n.asks("acme", "ann", nil)
-			if work(); len(n.heard) == 0 {
+			work()
+			if len(n.heard) == 0 {
 				t.Error("ann waits for a slow question of somebody else")
 			}
 			running--
 			answered++
 		})
 	}
-	if work(); most != 2 || answered != 8 || !n.Idle() || len(n.queue.tenants) != 0 {
+	work()
+	if most != 2 || answered != 8 || !n.Idle() || len(n.queue.tenants) != 0 {
 		t.Errorf("%d ran at once and %d were answered, want 2 and 8; left: %+v", most, answered, &n.queue)
 	}
 }
@@ -231,7 +236,8 @@ func TestResult_ReportsStepTime(t *testing.T) {
 	n.Observe = func(*Activation, *Job, entity.Env, *entity.Outcome) { n.elapsed += time.Second }
 	var took time.Duration
 	n.Submit(n.callBy(n.caller("acme", "ann"), &DoRequest{CounterId: 1, Acts: []*Act{Say("x")}}), func(r entity.Result) { took = r.Took })
-	if n.settle(); took != time.Second {
+	n.settle()
+	if took != time.Second {
 		t.Errorf("Took = %v, want 1s", took)
 	}
 }
@@ -244,7 +250,8 @@ func TestFairQueue_SkipsExpiredQueries(t *testing.T) {
 	c.Canceled = func() bool { return false }
 	n.Submit(c, func(r entity.Result) { got = r })
 	n.pass(maxQueryTime + 1)
-	if n.settle(); got.Err != entity.ErrServerOverloaded {
+	n.settle()
+	if got.Err != entity.ErrServerOverloaded {
 		t.Errorf("it gets %v, %v", got.Reply, got.Err)
 	}
 }

@@ -86,7 +86,8 @@ func (r *Replica) AnswerBatch(b AskBatch, done func(reply []byte, r entity.Resul
 }
 
 func (r *Replica) answerBatch(b AskBatch) ([]byte, entity.Result) {
-	read, pol := r.beginRead(r.Storage.Snapshot()), r.Policy(b.Tenant)
+	read := r.beginRead(r.Storage.Snapshot())
+	pol := r.Policy(b.Tenant)
 	defer read.end()
 	switch {
 	case read.Owned() != b.Shards:
@@ -110,7 +111,8 @@ type batchAnswer struct {
 
 // Exchange implements entity.Stores. It answers the own set's batch while the others are in flight.
 func (v *readContext) Exchange(batches []*entity.Batch) error {
-	r, answers := v.replica, make(chan batchAnswer, len(batches))
+	r := v.replica
+	answers := make(chan batchAnswer, len(batches))
 	began := r.Clock.Elapsed()
 	defer func() { v.watchdog.began += r.Clock.Elapsed() - began }() // The caller is charged for work, not for waiting.
 	var own *entity.Batch

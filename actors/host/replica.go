@@ -85,7 +85,8 @@ func NewReplica(cfg Config) (*Replica, error) {
 		return nil, err
 	}
 	journaled, err := entity.LastJournal(view)
-	if r.journaled.Store(journaled); err != nil {
+	r.journaled.Store(journaled)
+	if err != nil {
 		return nil, fmt.Errorf("read the journal: %w", err)
 	}
 	return r, errors.Join(checkPaces(cfg.Registry), r.openIndex(revision, last))
@@ -136,7 +137,8 @@ func NumberTenants(view entity.Reader, lives map[string]uint64) (numbers map[str
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the tenants: %w", err)
 	}
-	numbers, last := map[string]entity.Tenant{}, entity.Tenant(0)
+	numbers = map[string]entity.Tenant{}
+	last := entity.Tenant(0)
 	for _, t := range known {
 		if !t.IsStored() {
 			last = max(last, t)
@@ -146,7 +148,8 @@ func NumberTenants(view entity.Reader, lives map[string]uint64) (numbers map[str
 		if known[name].IsStored() {
 			return nil, nil, entity.TenantConflict(name)
 		}
-		if numbers[name] = known[name]; numbers[name] == 0 {
+		numbers[name] = known[name]
+		if numbers[name] == 0 {
 			last++
 			numbers[name], writes = last, append(writes, entity.TenantRow(name, last, lives[name]))
 		}

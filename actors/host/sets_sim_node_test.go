@@ -26,15 +26,22 @@ type simTell struct {
 
 // restart starts the set on its durable rows. It breaks all tell streams from and to the set.
 func (n *simSet) restart(set uint16) {
-	n.turns, n.queries, n.timers, n.undurable = nil, nil, nil, nil
+	n.turns = nil
+	n.queries = nil
+	n.timers = nil
+	n.undurable = nil
 	n.End()
 	for _, other := range n.s.sets {
 		other.breakStreams()
 	}
 	cfg := n.config
-	cfg.InitialOwnership, cfg.OtherSets, cfg.Observe = Ownership{n.s.shards, set}, simOthers{n}, n.observe
+	cfg.InitialOwnership = Ownership{n.s.shards, set}
+	cfg.OtherSets = simOthers{n}
+	cfg.Observe = n.observe
 	r, err := NewReplica(cfg)
-	if n.timers, n.Core = nil, (&Core{Replica: r}); err == nil {
+	n.timers = nil
+	n.Core = (&Core{Replica: r})
+	if err == nil {
 		n.Core, err = r.NewCore(n.node, simLog{n})
 	}
 	if err != nil {
@@ -68,7 +75,8 @@ func (n *simSet) breakStreams() {
 	failed := n.inFlight
 	n.inFlight = nil
 	for _, m := range failed {
-		if m.done(TellResult{Retry: true}); m.to == nil && n.s.mutant == acceptsOldStream {
+		m.done(TellResult{Retry: true})
+		if m.to == nil && n.s.mutant == acceptsOldStream {
 			n.s.late = append(n.s.late, m)
 		}
 	}
@@ -103,7 +111,8 @@ func (o simOthers) Submit(call *entity.Call, done func(entity.Result)) {
 }
 
 func (o simOthers) Ask(b AskBatch, done func([]byte, entity.Result)) {
-	to, s := o.n.s.ownerOfShard(b.Shards.First), o.n.s
+	to := o.n.s.ownerOfShard(b.Shards.First)
+	s := o.n.s
 	if to.cutOff && s.mutant != errorReachesHandler {
 		done(nil, entity.Result{Err: entity.ErrServerOverloaded})
 		return

@@ -63,7 +63,8 @@ func simulateSets(t *testing.T, registry *entity.Registry, seed uint64, active m
 	}
 	first.settle()
 	for i := 0; i < 3*stepsPerStage && s.err == nil; i++ {
-		if s.step(); i == stepsPerStage/4 || i == stepsPerStage {
+		s.step()
+		if i == stepsPerStage/4 || i == stepsPerStage {
 			s.split(s.sets[len(s.sets)-1])
 		}
 	}
@@ -82,7 +83,8 @@ func (s *setsSimulation) ownerOfShard(shard uint16) *simSet {
 }
 
 func (s *setsSimulation) step() {
-	n, u := s.sets[s.rand.IntN(len(s.sets))], s.users[s.rand.IntN(len(s.users))]
+	n := s.sets[s.rand.IntN(len(s.sets))]
+	u := s.users[s.rand.IntN(len(s.users))]
 	switch p := s.rand.IntN(100); {
 	case p < 2:
 		n.restart(n.Owned().First)
@@ -131,7 +133,9 @@ func (s *setsSimulation) split(old *simSet) {
 	for _, other := range s.sets {
 		other.UpdateOwnership(moved, false)
 	}
-	s.shards, s.sets, n.wall = s.shards.With(moved), append(s.sets, n), old.wall
+	s.shards = s.shards.With(moved)
+	s.sets = append(s.sets, n)
+	n.wall = old.wall
 	old.restart(owned.First)
 	n.restart(moved.First)
 	s.err = errors.Join(s.err, old.store.Commit(old.Owned().DropOthers()), n.store.Commit(moved.DropOthers()))
@@ -200,7 +204,8 @@ func (s *setsSimulation) sync(u *simUser) {
 	for more := true; more; {
 		var result entity.Result
 		s.submit(u, &pb.SyncRequest{Token: u.token, Events: 1}, func(r entity.Result) { result = r })
-		if s.owner(u.Ref()).answer(); result.Err != nil {
+		s.owner(u.Ref()).answer()
+		if result.Err != nil {
 			if result.Err.Code != entity.Overloaded {
 				s.fail("sync: %v", result.Err)
 			}
@@ -213,7 +218,8 @@ func (s *setsSimulation) sync(u *simUser) {
 		for _, d := range page.Dialogs {
 			u.synced[d.Dialog.ConversationId] = d.Dialog.State.GetHead()
 		}
-		u.token, more = page.Token, page.More
+		u.token = page.Token
+		more = page.More
 	}
 	for _, f := range u.joined {
 		if u.synced[f.Ref.ID] < s.heads[f.Ref.ID] {
@@ -231,7 +237,8 @@ func (s *setsSimulation) logIn(u *simUser) {
 		return v.initialPositions(u.Caller, nil, home.Policy(u.Tenant), false)
 	}
 	w := read()
-	if home.commit(); s.mutant == loginTwoSnapshots {
+	home.commit()
+	if s.mutant == loginTwoSnapshots {
 		w.Positions[0] = read().Positions[0]
 	}
 	for _, f := range w.Elsewhere {

@@ -44,7 +44,8 @@ func (c *Core) StartConsumers(other TenantState) {
 func (c *Core) CopyTenants(ctx context.Context, changed []*pb.StoredTenant) error {
 	view := c.Storage.Snapshot()
 	writes, err := entity.CopyStoredTenants(view, changed)
-	if c.closeView(view); err != nil {
+	c.closeView(view)
+	if err != nil {
 		return fmt.Errorf("copy the stored tenants: %w", err)
 	}
 	done := make(chan struct{})

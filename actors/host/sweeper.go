@@ -52,7 +52,8 @@ func (s *sweeper) start(view entity.Reader) error {
 	}
 	c := s.core
 	s.inboxScan.First = uint16(c.revision % entity.Shards) // Vary the start, so that frequent restarts still cover all shards.
-	s.version, s.seen = c.Served.Version(), map[entity.Tenant]*tenancy.Tenant{}
+	s.version = c.Served.Version()
+	s.seen = map[entity.Tenant]*tenancy.Tenant{}
 	var writes []entity.Write
 	for _, t := range c.Served.All() {
 		s.seen[t.Number] = t
@@ -87,7 +88,9 @@ func (s *sweeper) schedule(t *tenancy.Tenant) entity.Write {
 func (s *sweeper) dequeue(t entity.Tenant) {
 	switch i := slices.Index(s.tenants, t); {
 	case i == 0:
-		s.tenants, s.shard, s.cursor = s.tenants[1:], 0, nil
+		s.tenants = s.tenants[1:]
+		s.shard = 0
+		s.cursor = nil
 	case i > 0:
 		s.tenants = slices.Delete(s.tenants, i, i+1)
 	}
@@ -174,7 +177,8 @@ func (s *sweeper) tick() {
 // next sweeps the next batch of the first tenant's entities. After the last batch, it stores the tenant's
 // new retention hash.
 func (s *sweeper) next() (done bool, _ error) {
-	c, t := s.core, s.seen[s.tenants[0]]
+	c := s.core
+	t := s.seen[s.tenants[0]]
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
 	// Wait until the cleared hash is durable, so that the view has the entities created before the change.

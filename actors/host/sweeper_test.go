@@ -108,7 +108,8 @@ func TestSweeper_ReportsCountsAndLag(t *testing.T) {
 	}
 
 	n.keepChanges(2 * aDay)
-	if n.pass(2 * time.Hour); n.retentionLag() != 2*time.Hour {
+	n.pass(2 * time.Hour)
+	if n.retentionLag() != 2*time.Hour {
 		t.Errorf("after a change of the policy it is %v late, want 2h", n.retentionLag())
 	}
 	for range 3 {

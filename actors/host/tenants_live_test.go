@@ -64,7 +64,8 @@ func TestTenants_StartedListIsBounded(t *testing.T) {
 	f := n.consumers.all[0]
 	f.startTenant(entity.FirstStoredTenant)
 	for tenant := range entity.Tenant(2 * maxStartedTenants) {
-		if f.startTenant(tenant); !f.hasStarted(tenant) || len(*f.startedTenants.Load()) > maxStartedTenants {
+		f.startTenant(tenant)
+		if !f.hasStarted(tenant) || len(*f.startedTenants.Load()) > maxStartedTenants {
 			t.Fatalf("after starting tenant %d, the list is %v", tenant, *f.startedTenants.Load())
 		}
 	}

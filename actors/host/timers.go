@@ -123,7 +123,8 @@ func (t *timerRunner) tick() {
 		}
 	}
 	if t.restartRefire.Swap(false) {
-		t.shard, t.last = 0, nil
+		t.shard = 0
+		t.last = nil
 		t.refiring.Store(true)
 	}
 	if t.refiring.Load() {
@@ -192,7 +193,10 @@ func (t *timerRunner) fire(shard uint16, now time.Time, most int) error {
 	t.next[shard].Store(noTimer) // noteDue lowers it for timers set during the scan.
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
-	posted, oldest, unknown, yielding := 0, int64(0), int64(0), map[entity.Ref]int{}
+	posted := 0
+	oldest := int64(0)
+	unknown := int64(0)
+	yielding := map[entity.Ref]int{}
 	next, err := entity.DueTimers(view, shard, now, func(d entity.DueTimer) bool {
 		if c.Policy(d.Ref.Tenant) == nil {
 			return true
@@ -217,7 +221,8 @@ func (t *timerRunner) fire(shard uint16, now time.Time, most int) error {
 		return fmt.Errorf("read the timers of shard %d: %w", shard, err)
 	}
 	t.unknown[shard].Store(unknown)
-	if t.oldest[shard].Store(oldest); oldest != 0 {
+	t.oldest[shard].Store(oldest)
+	if oldest != 0 {
 		next = now.UnixMilli()
 	}
 	if next != 0 {

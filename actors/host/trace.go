@@ -22,7 +22,8 @@ func (t *Timeline) recordStep(began time.Time, took time.Duration) {
 	if t == nil {
 		return
 	}
-	if t.Finished = began.Add(took); t.Started.IsZero() {
+	t.Finished = began.Add(took)
+	if t.Started.IsZero() {
 		t.Started = began
 	}
 }

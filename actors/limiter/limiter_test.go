@@ -103,8 +103,10 @@ func TestQueue_ServesRoundRobinAtEachLevel(t *testing.T) {
 			t.Fatal(err)
 		}
 		var served []Party
-		flood, neighbor := Party{Tenant: 11, Account: 1}, Party{Tenant: 11, Account: 2}
-		secondApp, victim := Party{Tenant: 12, Account: 1}, Party{Tenant: 1, Account: 1}
+		flood := Party{Tenant: 11, Account: 1}
+		neighbor := Party{Tenant: 11, Account: 2}
+		secondApp := Party{Tenant: 12, Account: 1}
+		victim := Party{Tenant: 1, Account: 1}
 		for _, party := range []Party{flood, flood, neighbor, secondApp, secondApp, victim, victim} {
 			go func() {
 				err := q.Do(t.Context(), party, func() error {
@@ -171,8 +173,10 @@ func TestQueue_KeepsWorkersForOthers(t *testing.T) {
 
 func TestRate_LightUserPassesDuringFlood(t *testing.T) {
 	r := New(cloud).NewRate(Config{Capacity: 100_000})
-	flooders, victim := parties(10, false, 1), Party{Tenant: 1, Account: 1}
-	now, passed := time.Unix(1000, 0), 0
+	flooders := parties(10, false, 1)
+	victim := Party{Tenant: 1, Account: 1}
+	now := time.Unix(1000, 0)
+	passed := 0
 	for range 3000 {
 		now = now.Add(time.Millisecond)
 		for _, party := range flooders {

@@ -121,7 +121,8 @@ func (l *Lease) Resize(units int64) error {
 		return nil
 	}
 	var buffer keyBuffer
-	p, keys := l.pool, l.party.keys(&buffer)
+	p := l.pool
+	keys := l.party.keys(&buffer)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if change > 0 {

@@ -40,7 +40,8 @@ func TestParse_MobileNumbersOfAllRegions(t *testing.T) {
 		if number == nil || region == "AR" { // The library formats Argentine national numbers wrongly; see TestParse_Spellings.
 			continue
 		}
-		want, national := phonenumbers.Format(number, phonenumbers.E164), phonenumbers.Format(number, phonenumbers.NATIONAL)
+		want := phonenumbers.Format(number, phonenumbers.E164)
+		national := phonenumbers.Format(number, phonenumbers.NATIONAL)
 		code := uint32(number.GetCountryCode())
 		for text, in := range map[string]uint32{want: 0, Format(uint64(code)) + " " + national: 0, national: code} {
 			if got, _ := ParseIn(text, in); Format(got) != want {

@@ -18,7 +18,8 @@ func (c Calendar) AddBusinessDays(t time.Time, n int) time.Time {
 	t = t.In(cmp.Or(c.Zone, time.UTC))
 	days := 0
 	for n > 0 {
-		if days++; c.isBusinessDay(t.AddDate(0, 0, days)) {
+		days++
+		if c.isBusinessDay(t.AddDate(0, 0, days)) {
 			n--
 		}
 	}

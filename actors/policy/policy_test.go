@@ -24,7 +24,10 @@ func TestValidate_NamesKeyOutOfBounds(t *testing.T) {
 		want   string // the error; empty: it is valid
 	}{
 		{func(*Policy) {}, ""},
-		{func(p *Policy) { rows.Set(p, 1); wait.Set(p, time.Hour) }, ""},
+		{func(p *Policy) {
+			rows.Set(p, 1)
+			wait.Set(p, time.Hour)
+		}, ""},
 		{func(p *Policy) { rows.Set(p, 0) }, "rows is 0; it must be from 1 to 10"},
 		{func(p *Policy) { rows.Set(p, 11) }, "rows is 11; it must be from 1 to 10"},
 		{func(p *Policy) { wait.Set(p, 0) }, "wait is 0s; it must be from 1s to 1h0m0s"},
@@ -34,8 +37,14 @@ func TestValidate_NamesKeyOutOfBounds(t *testing.T) {
 		{func(p *Policy) { window.Set(p, 0) }, ""},
 		{func(p *Policy) { window.Set(p, -2) }, "window is -2ns; it must be from 0s to unlimited"},
 		{func(p *Policy) { open.Set(p, true) }, ""},
-		{func(p *Policy) { open.Set(p, true); rows.Set(p, 4) }, "open is true; rows must then be at least 5"},
-		{func(p *Policy) { rows.Set(p, 0); wait.Set(p, 0) }, "rows is 0; it must be from 1 to 10\nwait is 0s; it must be from 1s to 1h0m0s"},
+		{func(p *Policy) {
+			open.Set(p, true)
+			rows.Set(p, 4)
+		}, "open is true; rows must then be at least 5"},
+		{func(p *Policy) {
+			rows.Set(p, 0)
+			wait.Set(p, 0)
+		}, "rows is 0; it must be from 1 to 10\nwait is 0s; it must be from 1s to 1h0m0s"},
 	} {
 		p := keys.profile("kaliu")
 		c.change(&p)

@@ -189,7 +189,8 @@ func diffWrites(got, want []entity.Write) string {
 		return fmt.Sprintf("%d and %d rows", len(got), len(want))
 	}
 	for i := range got {
-		g, w := got[i], want[i]
+		g := got[i]
+		w := want[i]
 		if g.HasRevision || w.HasRevision {
 			g.Val, w.Val = withoutRevision(g.Val), withoutRevision(w.Val)
 		}
@@ -208,7 +209,8 @@ func withoutRevision(val []byte) []byte {
 
 // onTake moves everything that was queued to the group that is being synced.
 func (c *checker) onTake() {
-	c.inFlight, c.queued = c.queued, commitState{}
+	c.inFlight = c.queued
+	c.queued = commitState{}
 	c.inFlight.steps = maps.Clone(c.steps)
 }
 
@@ -389,7 +391,9 @@ func (c *checker) checkAfterCrash() error {
 	}
 	c.current = c.durable.Clone()
 	c.steps = maps.Clone(c.durableSteps)
-	c.claims, c.released, c.sent = map[any]claim{}, nil, map[sender][]*entity.Call{}
+	c.claims = map[any]claim{}
+	c.released = nil
+	c.sent = map[sender][]*entity.Call{}
 	c.heads = c.oracle.heads()
 	c.oracle.disconnect()
 	return nil

@@ -46,7 +46,10 @@ func (c *clocks) Status() host.ClockStatus {
 }
 
 func (c *clocks) advance(d time.Duration) {
-	c.now, c.real, c.elapsed, c.up = c.now.Add(d), c.real.Add(d), c.elapsed+d, c.up+d
+	c.now = c.now.Add(d)
+	c.real = c.real.Add(d)
+	c.elapsed = c.elapsed + d
+	c.up = c.up + d
 }
 
 // maxAutoCorrection is the largest difference that a node corrects by itself.
@@ -78,7 +81,9 @@ func (c *clocks) reboot(rng *rand.Rand) {
 		off = time.Duration(rng.IntN(40*24)) * time.Hour
 	}
 	c.advance(off)
-	c.boot, c.up, c.synced = c.boot+1, 0, false
+	c.boot = c.boot + 1
+	c.up = 0
+	c.synced = false
 	if rng.IntN(4) == 0 {
 		c.set(rng)
 	}
@@ -119,7 +124,8 @@ func (c *clocks) slack() int64 {
 func (w *world) changeClock() {
 	switch w.rng.IntN(4) {
 	case 0:
-		w.now, w.synced = w.real, true
+		w.now = w.real
+		w.synced = true
 	case 1:
 		w.acceptClock()
 	default:

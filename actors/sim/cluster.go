@@ -155,7 +155,8 @@ func (c *Cluster) query() bool {
 	for i := range len(c.nodes) + 1 {
 		queries := &c.w.queries // The leader's consumer callbacks and asks.
 		if at := (first + i) % (len(c.nodes) + 1); at < len(c.nodes) {
-			if queries = &c.nodes[at].queries; len(*queries) > 0 && !c.nodes[at].caughtUp() {
+			queries = &c.nodes[at].queries
+			if len(*queries) > 0 && !c.nodes[at].caughtUp() {
 				continue
 			}
 		}
@@ -189,7 +190,8 @@ func (c *Cluster) settle() {
 			w.fail("no progress: %s", waits)
 		case waits != "":
 			c.tick(4 * time.Millisecond)
-			if lapses++; lapses%ticksPerSecond == 0 && c.term != nil {
+			lapses++
+			if lapses%ticksPerSecond == 0 && c.term != nil {
 				w.advance(time.Second) // Lets calls time out if an external service never responds.
 			}
 		case len(w.timers) == 0:

@@ -58,19 +58,22 @@ type pendingQuery struct {
 const dropOneIn = 25
 
 func (c *Cluster) submit(call *entity.Call) {
-	if c.unanswered++; call.Method.ReadOnly() {
+	c.unanswered++
+	if call.Method.ReadOnly() {
 		c.queries = append(c.queries, &pendingQuery{call: call})
 		c.reconnect()
 		return
 	}
 	i := slices.IndexFunc(c.all, func(cl *client) bool { return cl.caller == call.Caller })
 	if i < 0 {
-		i, c.all = len(c.all), append(c.all, &client{caller: call.Caller})
+		i = len(c.all)
+		c.all = append(c.all, &client{caller: call.Caller})
 	}
 	cl := c.all[i]
 	c.requests++
 	cl.open = append(cl.open, &request{call: call, serial: c.requests, began: c.w.elapsed})
-	if c.send(cl); !c.w.lastRun && c.oneIn(dropOneIn) {
+	c.send(cl)
+	if !c.w.lastRun && c.oneIn(dropOneIn) {
 		c.drop(cl)
 	}
 }
@@ -107,7 +110,8 @@ func (c *Cluster) drop(cl *client) {
 		if r.last == nil || r.last.left {
 			return false
 		}
-		if r.last.left = true; r.call.RequestID != "" || r.last.denied {
+		r.last.left = true
+		if r.call.RequestID != "" || r.last.denied {
 			return false
 		}
 		c.unanswered--
@@ -121,13 +125,16 @@ func (c *Cluster) send(cl *client) {
 		cl.node = c.anyNode()
 	}
 	for i := 0; cl.node != nil && i < len(cl.open); i++ {
-		r, n := cl.open[i], cl.node
+		r := cl.open[i]
+		n := cl.node
 		if r.last != nil && !r.last.left {
 			continue
 		}
-		call, a := new(*r.call), &attempt{request: r}
+		call := new(*r.call)
+		a := &attempt{request: r}
 		if r.last != nil && !r.last.denied {
-			if c.Counts["calls repeated by clients"]++; c.NewIDs {
+			c.Counts["calls repeated by clients"]++
+			if c.NewIDs {
 				call.RequestID += " again"
 			}
 		}
@@ -168,20 +175,23 @@ func (c *Cluster) onStep(a *attempt, out *entity.Outcome) {
 			}
 			c.latest[from] = a.serial
 		}
-		a.reached, a.done = true, a.done || does
+		a.reached = true
+		a.done = a.done || does
 	})
 }
 
 // onResult checks that an attempt's result matches the outcome of a committed Step.
 func (c *Cluster) onResult(cl *client, a *attempt, n *Node, res entity.Result) {
-	call, code := a.call, entity.Code(0)
+	call := a.call
+	code := entity.Code(0)
 	if res.Err != nil {
 		code = res.Err.Code
 	}
 	got := Format(entity.Outcome{Reply: res.Reply, Err: res.Err})
 	switch {
 	case code == entity.Unknown, code == entity.Overloaded && a.batch == nil:
-		if a.denied = code == entity.Overloaded; !a.left {
+		a.denied = code == entity.Overloaded
+		if !a.left {
 			c.drop(cl)
 		}
 		return

@@ -26,7 +26,8 @@ type Node struct {
 func (c *Cluster) Start(db *storage.DB, endpoint Endpoint) (n *Node, err error) {
 	n = &Node{c: c, db: db, endpoint: endpoint, heads: map[entity.Ref]uint64{}}
 	config := c.w.config(db)
-	config.Scheduler, config.Listener = queryScheduler{c.w, n}, nodeListener{n}
+	config.Scheduler = queryScheduler{c.w, n}
+	config.Listener = nodeListener{n}
 	if n.Replica, err = host.NewReplica(config); err != nil {
 		return nil, err
 	}
@@ -43,7 +44,8 @@ func (c *Cluster) Start(db *storage.DB, endpoint Endpoint) (n *Node, err error) 
 // End removes the node from the cluster after a power failure.
 func (n *Node) End() {
 	c := n.c
-	if n.stopped = true; c.last != nil && c.last.node == n {
+	n.stopped = true
+	if c.last != nil && c.last.node == n {
 		c.last.End()
 	}
 	c.nodes = slices.DeleteFunc(c.nodes, func(other *Node) bool { return other == n })
@@ -81,7 +83,8 @@ type nodeListener struct{ n *Node }
 // Published checks that the node publishes only committed events, exactly once, in order, and after their
 // rows are visible.
 func (l nodeListener) Published(e *entity.Event) {
-	n, c := l.n, l.n.c
+	n := l.n
+	c := l.n.c
 	if e.Seq == 0 {
 		return // Signals are unordered and may be lost.
 	}
@@ -95,7 +98,8 @@ func (l nodeListener) Published(e *entity.Event) {
 	case e.Revision > n.revision():
 		c.w.fail("%s published event %d of %s before applying its rows", n, e.Seq, e.Ref)
 	}
-	n.heads[e.Ref], c.releasedRevision = e.Seq, max(c.releasedRevision, e.Revision)
+	n.heads[e.Ref] = e.Seq
+	c.releasedRevision = max(c.releasedRevision, e.Revision)
 	c.Counts["events published"]++
 }
 
@@ -119,16 +123,20 @@ type Term struct {
 // Lead starts a term on n, which must have applied all entries from earlier terms. The term calls wake
 // when it needs a call to Commit. If a later term has already started, the returned term is already over.
 func (n *Node) Lead(number uint64, wake func()) *Term {
-	c, w := n.c, n.c.w
+	c := n.c
+	w := n.c.w
 	t := &Term{node: n, number: number, wake: wake}
 	if c.last != nil {
-		if t.over = number < c.last.number; t.over {
+		t.over = number < c.last.number
+		if t.over {
 			return t
 		}
 		c.last.End()
 	}
 	w.trace("%s leads", n)
-	if c.last, w.db = t, n.db; c.inFlight != nil && c.inFlight.committed {
+	c.last = t
+	w.db = n.db
+	if c.inFlight != nil && c.inFlight.committed {
 		w.check.onSync()
 	}
 	c.queued, c.inFlight, w.check.inFlight = &batch{term: number}, nil, commitState{}
@@ -163,11 +171,15 @@ func (t *Term) End() {
 	if t.over {
 		return
 	}
-	if t.over = true; t.Core != nil {
+	t.over = true
+	if t.Core != nil {
 		t.Core.End()
 	}
 	c := t.node.c
-	c.term, c.w.queues, c.w.queries, c.w.timers = nil, nil, nil, nil
+	c.term = nil
+	c.w.queues = nil
+	c.w.queries = nil
+	c.w.timers = nil
 }
 
 // Commit commits all pending groups. It blocks in the log's Append, and returns any error from it.
@@ -196,7 +208,8 @@ func (t *Term) Applied(by *Node) {
 	if c.last != t || c.inFlight == nil {
 		return // Already recorded by this leader or its successor.
 	}
-	if c.inFlight.committed = true; by == t.node {
+	c.inFlight.committed = true
+	if by == t.node {
 		c.w.check.onSync()
 		c.inFlight = nil
 	}

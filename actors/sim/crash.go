@@ -66,7 +66,8 @@ func newDriver(run Run, features []entity.Feature) (*driver, error) {
 	}
 	reg.Mutant = mutant.Activate(run.Mutant)
 	w := newWorld(run.Seed, reg, run.Mutant, run.Trace)
-	w.tally, w.tables = run.Tally, run.Tables
+	w.tally = run.Tally
+	w.tables = run.Tables
 	return &driver{w: w, features: features, methods: reg.Methods()}, nil
 }
 

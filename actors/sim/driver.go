@@ -56,7 +56,8 @@ const (
 func (d *driver) next() *entity.Call {
 	if len(d.planned) > 0 && !d.oneIn(4) {
 		c := d.planned[0]
-		if d.planned = d.planned[1:]; c == nil {
+		d.planned = d.planned[1:]
+		if c == nil {
 			d.w.settle()
 		} else if complete := d.incomplete[c]; complete != nil {
 			complete()
@@ -372,7 +373,8 @@ func valueOf(fd protoreflect.FieldDescriptor, words string) (v protoreflect.Valu
 
 // useHints selects the declared test values of a feature for the next requests.
 func (d *driver) useHints(feature string) {
-	d.hints, d.marked = entity.SimHints{}, 0
+	d.hints = entity.SimHints{}
+	d.marked = 0
 	for _, f := range d.features {
 		if f.Name == feature {
 			d.hints = f.SimHints

@@ -14,7 +14,8 @@ import (
 // planStaff plans to give two users every role, and returns them.
 func (d *driver) planStaff() (first, second entity.Caller) {
 	tenant, _ := d.w.core.Tenant("east")
-	first, second = entity.UserCaller(tenant, "mia", "laptop"), entity.UserCaller(tenant, "ned", "laptop")
+	first = entity.UserCaller(tenant, "mia", "laptop")
+	second = entity.UserCaller(tenant, "ned", "laptop")
 	roles := []pb.StaffMember_Role{pb.StaffMember_SUPPORT, pb.StaffMember_MODERATOR, pb.StaffMember_PRIVACY, pb.StaffMember_AUDITOR, pb.StaffMember_ADMIN}
 	for _, who := range []entity.Caller{first, second} {
 		d.planOwn(entity.KeyCaller(tenant, "shop", ""), &pb.GrantStaffRolesRequest{UserId: who.User, Roles: roles})
@@ -58,7 +59,9 @@ func (d *driver) planSupportCase() {
 // planAgeCase plans a request to correct an age, for which an admin first appoints a reviewer.
 func (d *driver) planAgeCase() {
 	tenant, _ := d.w.core.Tenant("west") // This tenant's profile asks for ages.
-	key, admin, reviewer := entity.KeyCaller(tenant, "shop", ""), entity.UserCaller(tenant, "mia", "laptop"), entity.UserCaller(tenant, "ned", "laptop")
+	key := entity.KeyCaller(tenant, "shop", "")
+	admin := entity.UserCaller(tenant, "mia", "laptop")
+	reviewer := entity.UserCaller(tenant, "ned", "laptop")
 	d.planOwn(key, &pb.GrantStaffRolesRequest{UserId: admin.User, Roles: []pb.StaffMember_Role{pb.StaffMember_ADMIN, pb.StaffMember_AUDITOR}})
 	d.planOwn(key, &pb.CreateUserRequest{UserId: reviewer.User})
 	d.pause()

@@ -71,7 +71,8 @@ func (d *driver) planEncryptedMessages(group entity.Ref, members []entity.Caller
 	}
 	d.pause()
 	for _, who := range members[d.w.rng.IntN(len(members)):] {
-		ack, verify := &pb.AckEncryptedRequest{ConversationId: group.ID, Address: who.Device}, &pb.VerifyCommitmentRequest{ConversationId: group.ID, Key: key}
+		ack := &pb.AckEncryptedRequest{ConversationId: group.ID, Address: who.Device}
+		verify := &pb.VerifyCommitmentRequest{ConversationId: group.ID, Key: key}
 		d.planLate(who, ack, func() { ack.Seq = model().lastMarked("") })
 		d.pause()
 		d.planLate(who, verify, func() { verify.Seq = model().lastMarked("") })
@@ -85,5 +86,6 @@ func (d *driver) planLate(who entity.Caller, req entity.Message, complete func()
 	if d.incomplete == nil {
 		d.incomplete = map[*entity.Call]func(){}
 	}
-	d.planned, d.incomplete[c] = append(d.planned, c), complete
+	d.planned = append(d.planned, c)
+	d.incomplete[c] = complete
 }

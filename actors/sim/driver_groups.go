@@ -58,7 +58,9 @@ func (d *driver) planLargeGroup() {
 // planLinkPreview plans a message whose author then adds a preview, and sometimes removes it and opts out.
 func (d *driver) planLinkPreview() {
 	d.nonce++
-	author, id, seq := d.caller(false), d.conv.ref.ID, d.w.check.oracle.logs[d.conv.ref]+1
+	author := d.caller(false)
+	id := d.conv.ref.ID
+	seq := d.w.check.oracle.logs[d.conv.ref] + 1
 	d.planOwn(author, &pb.SendRequest{ConversationId: id, Content: pb.TextContent(fmt.Sprintf("word%d\nsite.example", d.nonce))})
 	d.planOwn(author, &pb.SetPreviewRequest{ConversationId: id, Seq: seq, Preview: &pb.Link{Url: "https://site.example", Title: "Site"}})
 	if d.oneIn(2) {
@@ -76,7 +78,8 @@ func (d *driver) planDeclineInvitation() {
 		return
 	}
 	d.conv = groups[d.w.rng.IntN(len(groups))]
-	all, id := d.shuffledUsers(), d.conv.ref.ID
+	all := d.shuffledUsers()
+	id := d.conv.ref.ID
 	host := slices.IndexFunc(all, func(user string) bool { return d.conv.roles[user] >= pb.Role_ADMIN })
 	guest := slices.IndexFunc(all, func(user string) bool { return !d.conv.isMember(user) })
 	if host < 0 || guest < 0 {
@@ -96,7 +99,8 @@ func (d *driver) planChannel() {
 		return
 	}
 	d.nonce++
-	who, signed := entity.UserCaller(d.conv.ref.Tenant, owner, d.pick(devices...)), true
+	who := entity.UserCaller(d.conv.ref.Tenant, owner, d.pick(devices...))
+	signed := true
 	create := d.ownCall(who, &pb.CreateChannelRequest{RequestId: fmt.Sprint("r", d.nonce), Name: "news"})
 	d.planned = append(d.planned, create)
 	d.pause()
@@ -113,9 +117,12 @@ func (d *driver) planChannel() {
 
 // planAdminActions plans admin calls that change a channel or invite all members of another conversation.
 func (d *driver) planAdminActions() {
-	all, user, signed := d.conversations(), d.pick(userIDs...), d.oneIn(2)
+	all := d.conversations()
+	user := d.pick(userIDs...)
+	signed := d.oneIn(2)
 	for _, t := range all {
-		if d.conv = t; t.roles[user] < pb.Role_ADMIN {
+		d.conv = t
+		if t.roles[user] < pb.Role_ADMIN {
 			continue
 		}
 		if t.channel {

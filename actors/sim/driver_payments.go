@@ -15,7 +15,9 @@ func (d *driver) planPurchase() {
 	d.planOwn(buyer, &pb.BeginPaymentRequest{ConversationId: chat, Seq: 3, OrderInfo: &pb.OrderInfo{Name: "Ann"}, Save: true})
 	d.pause()
 
-	wallet, get, checkout := form.To.ID, &pb.GetPaymentOrderRequest{}, &pb.PaymentCheckoutRequest{}
+	wallet := form.To.ID
+	get := &pb.GetPaymentOrderRequest{}
+	checkout := &pb.PaymentCheckoutRequest{}
 	d.planLate(buyer, get, func() {
 		reply, _ := d.w.reg.Query(d.w.check.durable, form, d.w.check.queryEnv(form.To)).Reply.(*pb.PaymentFormResponse)
 		get.OrderId = reply.GetLastOrder().GetOrderId()

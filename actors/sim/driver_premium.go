@@ -9,7 +9,8 @@ import (
 
 // planPremium plans a grant, a subscription, and a deletion at the payment provider.
 func (d *driver) planPremium() {
-	who, until := d.signInCaller(d.pick(userIDs...)), d.w.core.Now().Add(time.Hour).UnixMilli()
+	who := d.signInCaller(d.pick(userIDs...))
+	until := d.w.core.Now().Add(time.Hour).UnixMilli()
 	server := entity.Caller{Tenant: who.Tenant}
 	d.planOwn(who, &pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix()})
 	d.planOwn(entity.KeyCaller(who.Tenant, "shop", ""), &pb.GrantPremiumRequest{UserId: who.User, Until: until})
@@ -19,7 +20,8 @@ func (d *driver) planPremium() {
 
 // planCampaign plans an ad campaign that is counted and hidden.
 func (d *driver) planCampaign() {
-	who, until := d.signInCaller(d.pick(userIDs...)), d.w.core.Now().Add(time.Hour).UnixMilli()
+	who := d.signInCaller(d.pick(userIDs...))
+	until := d.w.core.Now().Add(time.Hour).UnixMilli()
 	server := entity.Caller{Tenant: who.Tenant}
 	d.planOwn(server, &pb.CreateCampaignRequest{Campaign: &pb.Campaign{Advertiser: "Shop", Text: "Sale", Url: "https://example.com", EndsAt: until}})
 	d.planOwn(server, &pb.AddCampaignCountsRequest{Entries: []*pb.AddCampaignCountsRequest_Entry{{Id: 1, Counts: &pb.CampaignCounts{Views: 1}}}})
@@ -28,7 +30,8 @@ func (d *driver) planCampaign() {
 
 // planApp plans a developer with a subscribed app, which is sometimes removed.
 func (d *driver) planApp() {
-	who, number := d.signInCaller(d.pick(userIDs...)), uint32(entity.FirstStoredTenant)
+	who := d.signInCaller(d.pick(userIDs...))
+	number := uint32(entity.FirstStoredTenant)
 	d.planOwn(who, &pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix()})
 	d.planOwn(who, &pb.SetDeveloperRequest{Developer: &pb.Developer{Name: "Dev", Email: "dev@example.org", Phone: "+442079460123"}})
 	d.planOwn(who, &pb.AddDeveloperAppRequest{App: &pb.DeveloperApp{Number: number, Name: "shop", Tenant: "shop-1"}})

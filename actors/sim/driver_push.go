@@ -18,7 +18,9 @@ func (d *driver) planPushRegistration() {
 	if len(members) == 0 {
 		return
 	}
-	t, id, last := d.conv.ref.Tenant, d.conv.ref.ID, d.conv.lastMarked("")
+	t := d.conv.ref.Tenant
+	id := d.conv.ref.ID
+	last := d.conv.lastMarked("")
 	who := entity.UserCaller(t, members[0], d.pick(devices...))
 	address := &pb.PushAddress{
 		Provider: pb.PushAddress_WEB_PUSH, Token: "https://push.example/" + d.pick("a", "b"), Auth: "BTBZMqHH6r4Tts7J_aSIgg",

@@ -8,7 +8,8 @@ import (
 // planAppeal plans a user's appeal and its decision, or a suspension if the user has nothing to appeal.
 func (d *driver) planAppeal() {
 	tenant, _ := d.w.core.Tenant("east")
-	key, who := entity.KeyCaller(tenant, "shop", ""), entity.UserCaller(tenant, "vera", "phone")
+	key := entity.KeyCaller(tenant, "shop", "")
+	who := entity.UserCaller(tenant, "vera", "phone")
 	var id uint64
 	d.w.reg.Browse(d.w.check.durable, who.Ref(), d.w.core.Policy(tenant), func(v *entity.View) {
 		for _, s := range entity.TableBy[pb.SanctionKey]().Scan(v, nil) {

@@ -92,7 +92,8 @@ func (d *driver) planComments() {
 		return
 	}
 	t, all := d.conv, d.shuffledUsers()
-	id, thread := t.ref.ID, entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, post)
+	id := t.ref.ID
+	thread := entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, post)
 	const firstComment = 2 // The first event opens the thread.
 	d.plan(t.messages[post].by, "Comments.Open", &pb.OpenThreadRequest{ConversationId: id, Seq: post})
 	d.pause()
@@ -138,7 +139,8 @@ func (d *driver) planCaseDecisions() {
 		return
 	}
 	for _, open := range d.conv.posts.cases {
-		owner, decision := d.conv.callerFor(d.conv.owner()), &pb.CaseDecision{Outcome: pb.CaseDecision_REMOVE, Statement: "Be kind"}
+		owner := d.conv.callerFor(d.conv.owner())
+		decision := &pb.CaseDecision{Outcome: pb.CaseDecision_REMOVE, Statement: "Be kind"}
 		if d.oneIn(4) {
 			decision.Outcome = pb.CaseDecision_DISMISS
 		}
@@ -176,7 +178,8 @@ func (d *driver) planOneOf(user string, reqs ...proto.Message) {
 
 // choose sets d.conv to a random non-empty conversation from among. It returns false if there is none.
 func (d *driver) choose(among []*conversationModel) bool {
-	if among = slices.DeleteFunc(among, (*conversationModel).empty); len(among) > 0 {
+	among = slices.DeleteFunc(among, (*conversationModel).empty)
+	if len(among) > 0 {
 		d.conv = among[d.w.rng.IntN(len(among))]
 	}
 	return len(among) > 0
@@ -233,7 +236,8 @@ func (t *conversationModel) queries(post uint64) []proto.Message {
 // compareTribes runs at quiescence. It checks that no message or membership has outlived its tribe or
 // post, and that no two visible tribes have confusable names. Every user then tries to read every post.
 func (d *driver) compareTribes() {
-	w, named := d.w, map[entity.Tenant]bool{}
+	w := d.w
+	named := map[entity.Tenant]bool{}
 	all := slices.SortedFunc(maps.Values(w.check.oracle.conversations), byRef)
 	for _, t := range all {
 		switch above := t.posts.parent; {
@@ -247,7 +251,8 @@ func (d *driver) compareTribes() {
 		case above != nil && slices.ContainsFunc(userIDs, func(user string) bool { return t.isMember(user) && !above.isMember(user) }):
 			w.fail("%s has a member who is not in its tribe %s", t.ref, above.ref)
 		}
-		if t.compareSeats(); t.hasPosts() {
+		t.compareSeats()
+		if t.hasPosts() {
 			d.readPosts(t)
 		} else if t.public.from != 0 {
 			d.readPublicChat(t)

@@ -31,7 +31,8 @@ func (d *driver) runErasures(steps int) {
 		d.writeCanaryReports(who, messages)
 		d.writeCanaryMeetups(who)
 		d.writeCanaryFile(who)
-		all, growing = append(all, who), append(growing, d.writeCanaryQuestions(who))
+		all = append(all, who)
+		growing = append(growing, d.writeCanaryQuestions(who))
 	}
 	suspended := d.signInCaller(signInUsers[0]) // Erasing a suspended user bans their email address.
 	d.submit(suspended, "Users.Suspend", &pb.SuspendUserRequest{UserId: suspended.User, Reason: "spam"})
@@ -61,7 +62,8 @@ func (d *driver) runErasures(steps int) {
 		d.submit(who, "Accounts.Erase", &pb.EraseAccountRequest{})
 	}
 	d.checkErased()
-	if d.compareFiles(); w.failure != nil {
+	d.compareFiles()
+	if w.failure != nil {
 		return
 	}
 	if err := d.restore(copied); err != nil {
@@ -121,7 +123,8 @@ func (d *driver) writeCanary(who entity.Caller, messages bool) {
 
 // submit makes a call as the given user. Internal methods are allowed.
 func (d *driver) submit(who entity.Caller, method string, req entity.Message) {
-	m, to := d.w.reg.ByName(method), who.Ref()
+	m := d.w.reg.ByName(method)
+	to := who.Ref()
 	if !m.Internal {
 		c, refused := d.w.reg.NewCall(m, who, req)
 		if refused != nil {

@@ -142,7 +142,8 @@ func decodeEvent(e *pb.Event) (name string, body proto.Message) {
 	if mt == nil {
 		return fmt.Sprintf("event type %d", e.Type), nil
 	}
-	name, body = string(mt.Descriptor().Name()), mt.New().Interface()
+	name = string(mt.Descriptor().Name())
+	body = mt.New().Interface()
 	if err := proto.Unmarshal(e.Body, body); err != nil {
 		return "damaged " + name, nil
 	}

@@ -50,7 +50,8 @@ func (m *Model) Scan(lower, upper []byte, reverse bool, yield func(key, val []by
 
 // between returns the keys in [lower, upper).
 func (m *Model) between(lower, upper []byte) []string {
-	from, to := m.at(string(lower)), len(m.keys)
+	from := m.at(string(lower))
+	to := len(m.keys)
 	if upper != nil {
 		to = max(from, m.at(string(upper)))
 	}

@@ -162,7 +162,8 @@ func (o *oracle) observeEvent(e *entity.Event) func() {
 		o.recordAssistantEvent(t, e, body)
 		o.recordPostEvent(t, e, body)
 		o.checkRecipients(t, e, large && !becameLarge(e))
-		if o.resize(t); t.large && !large {
+		o.resize(t)
+		if t.large && !large {
 			o.w.fail("%s: event %d (%s) makes the conversation large, so it must not be in the log", e.Ref, e.Seq, e.Type.Name)
 		}
 		if edited, ok := body.(*pb.MessageEdited); ok && edited.Message != nil {
@@ -190,7 +191,8 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 		t.group = true
 		t.join(e.By, e.Seq)
 	case *pb.PageOpened:
-		t.channel, t.page.owner = true, b.UserId
+		t.channel = true
+		t.page.owner = b.UserId
 		t.join(b.UserId, e.Seq)
 		t.roles[b.UserId] = pb.Role_OWNER
 	case *pb.GroupChanged:
@@ -366,7 +368,8 @@ func (o *oracle) observeCall(c *entity.Call, reply proto.Message) func() {
 	case *pb.CreateGroupRequest:
 		return func() {
 			t := o.conversation(c.To)
-			t.historyHidden, t.encryption.on = req.HistoryHidden || req.Encrypted, req.Encrypted
+			t.historyHidden = req.HistoryHidden || req.Encrypted
+			t.encryption.on = req.Encrypted
 		}
 	case *pb.AckEncryptedRequest, *pb.DeliverEnvelopesRequest, *pb.TakeKeysRequest:
 		return func() { o.recordEncryptionCall(c, reply) }
@@ -395,7 +398,8 @@ func (t *conversationModel) delete(user string, seqs []uint64) {
 			gone = gone && (member == assistant || t.deleted[member][seq])
 		}
 		if gone && t.messages[seq].content != nil {
-			t.messages[seq].content, t.messages[seq].deletedByAll = nil, true
+			t.messages[seq].content = nil
+			t.messages[seq].deletedByAll = true
 		}
 	}
 }
@@ -550,7 +554,8 @@ func (o *oracle) checkReplay(ref entity.Ref, user string, after uint64, page ent
 			at = e.Seq
 			continue
 		}
-		if at++; e.Seq != at || !t.mayRead(user, at) {
+		at++
+		if e.Seq != at || !t.mayRead(user, at) {
 			return fmt.Sprintf("got event %d, want event %d", e.Seq, at)
 		}
 		if problem := o.checkReplayedEvent(t, user, e); problem != "" {

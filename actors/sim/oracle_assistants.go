@@ -57,7 +57,8 @@ func (d *driver) planQuestion() {
 	in := d.w.directWithAssistant(who)
 	first := d.ownCall(who, &pb.OpenDirectRequest{UserId: assistant})
 	if owner, id, ok := d.chooseOwned(); ok && !d.conv.channel && !d.conv.posts.tribe && d.oneIn(2) {
-		who, in = d.caller(false), id
+		who = d.caller(false)
+		in = id
 		first = d.ownCall(userCaller(d.conv.ref.Tenant, owner), &pb.InviteRequest{ConversationId: id, UserIds: []string{assistant}})
 	}
 	d.planned = append(d.planned, first, d.ownCall(who, &pb.GiveConsentRequest{Purpose: d.pick("assistants", "assistants", "improve_assistants"), Version: 1}), nil,
@@ -86,7 +87,8 @@ func (d *driver) planAnswer() {
 	for _, t := range slices.SortedFunc(maps.Values(o.conversations), byRef) {
 		for _, seq := range t.openQuestions() {
 			if q := t.questions[seq]; q.plannedAttempts < maxPlannedAttempts {
-				q.plannedAttempts, d.conv = q.plannedAttempts+1, t
+				q.plannedAttempts = q.plannedAttempts + 1
+				d.conv = t
 				d.planAnswerAttempt(seq, q)
 				return
 			}
@@ -104,14 +106,17 @@ func (d *driver) settleCall(a usageRecord, text string) *entity.Call {
 
 // planAnswerAttempt plans the consumer's calls for one attempt, interleaved with user actions.
 func (d *driver) planAnswerAttempt(seq uint64, q *question) {
-	tenant, id := d.conv.ref.Tenant, d.conv.ref.ID
-	server, asker := entity.Caller{Tenant: tenant}, userCaller(tenant, q.asker)
+	tenant := d.conv.ref.Tenant
+	id := d.conv.ref.ID
+	server := entity.Caller{Tenant: tenant}
+	asker := userCaller(tenant, q.asker)
 	d.planned = append(d.planned, d.ownCall(server, &pb.BeginAnswerRequest{ConversationId: id, Question: seq}),
 		d.ownCall(asker, &pb.AdmitQuestionRequest{Assistant: assistant, ConversationId: id, Question: seq, InGroup: d.conv.group}),
 		d.ownCall(asker, &pb.AssistantHistoryRequest{ConversationId: id, Question: seq}))
 	next := &pb.WriteAnswerRequest{ConversationId: id, Question: seq, Attempt: q.attempt + 1, Receipt: &pb.AnswerReceipt{Model: "small"}}
 	for left := d.w.rng.IntN(3); left >= 0; left-- {
-		if next.Text = d.newChunk(); d.oneIn(8) {
+		next.Text = d.newChunk()
+		if d.oneIn(8) {
 			next.Text = strings.Repeat("👍", 3000) + next.Text // Exceeds the message size limit.
 		}
 		if left == 0 {
@@ -126,7 +131,8 @@ func (d *driver) planAnswerAttempt(seq uint64, q *question) {
 			late.Attempt -= d.w.rng.Uint32N(2)
 			d.planned = append(d.planned, d.ownCall(server, late))
 		}
-		next.Offset, next.Receipt = next.Offset+utf16Len(next.Text), nil
+		next.Offset = next.Offset + utf16Len(next.Text)
+		next.Receipt = nil
 	}
 	d.pause()
 	at := []uint64{seq, d.w.check.oracle.logs[d.conv.ref] + 1}[d.w.rng.IntN(2)] // The answer is usually the next event.
@@ -148,7 +154,8 @@ func (d *driver) planDuringAnswer(asker entity.Caller, seq uint64) {
 		d.ownCall(other, &pb.AnswerTextRequest{ConversationId: id, Seq: seq}),
 		d.ownCall(asker, &pb.AnswerReceiptRequest{ConversationId: id, Seq: seq}),
 	}
-	if d.planned = append(d.planned, nil, calls[d.w.rng.IntN(len(calls))]); d.oneIn(2) {
+	d.planned = append(d.planned, nil, calls[d.w.rng.IntN(len(calls))])
+	if d.oneIn(2) {
 		d.pause()
 	}
 }
@@ -190,7 +197,8 @@ func (o *oracle) recordAssistantCall(c *entity.Call, reply proto.Message) {
 		case q.ended || attempt != q.attempt+1:
 			o.w.fail("%s: attempt %d at the answer to %d begins after attempt %d; it has ended: %v", c.To, attempt, req.Question, q.attempt, q.ended)
 		default:
-			q.attempt, q.text = attempt, ""
+			q.attempt = attempt
+			q.text = ""
 		}
 	case *pb.WriteAnswerRequest:
 		switch q := o.conversation(c.To).questions[req.Question]; {
@@ -249,7 +257,8 @@ func (t *conversationModel) needsAnswer(seq uint64) bool {
 
 // recordAnswer records and validates a message from the assistant. It returns a failure message or "".
 func (t *conversationModel) recordAnswer(seq uint64, m *pb.MessageSent) string {
-	q, shown := t.questions[m.ReplyTo], m.Content.GetText().GetText()
+	q := t.questions[m.ReplyTo]
+	shown := m.Content.GetText().GetText()
 	switch {
 	case q == nil || q.ended || q.answer != 0:
 		return "the answer has no open question"
@@ -258,7 +267,8 @@ func (t *conversationModel) recordAnswer(seq uint64, m *pb.MessageSent) string {
 	case !t.needsAnswer(m.ReplyTo):
 		return "the question or the asker has gone, or the assistant may not write"
 	}
-	if q.answer = seq; m.Generated.Ending > pb.Generated_FAILED {
+	q.answer = seq
+	if m.Generated.Ending > pb.Generated_FAILED {
 		q.text = ""
 	}
 	if q.text == "" && m.Generated.Notice && !markerPattern.MatchString(shown) {
@@ -298,7 +308,8 @@ func (t *conversationModel) checkAssistantReply(c *entity.Call, reply proto.Mess
 
 func (t *conversationModel) checkAnswerText(user string, req *pb.AnswerTextRequest, reply *pb.AnswerTextResponse) string {
 	for seq, q := range t.questions {
-		growing, ended := seq == req.Seq && !q.ended && t.isMember(user), q.answer == req.Seq && t.exists(req.Seq) && t.mayRead(user, req.Seq)
+		growing := seq == req.Seq && !q.ended && t.isMember(user)
+		ended := q.answer == req.Seq && t.exists(req.Seq) && t.mayRead(user, req.Seq)
 		if !growing && !ended {
 			continue
 		}
@@ -350,7 +361,8 @@ func (d *driver) awaitAnswers() {
 // the second answer unfinished and returns its next chunk. The conversation must be erased with the user,
 // even if the policy keeps erased users' messages.
 func (d *driver) writeCanaryQuestions(who entity.Caller) (next *pb.WriteAnswerRequest) {
-	id, server := d.w.directWithAssistant(who), entity.Caller{Tenant: who.Tenant}
+	id := d.w.directWithAssistant(who)
+	server := entity.Caller{Tenant: who.Tenant}
 	do := func(c *entity.Call) {
 		d.w.check.submit(c)
 		d.w.settle()
@@ -377,5 +389,6 @@ func (d *driver) writeCanaryQuestions(who entity.Caller) (next *pb.WriteAnswerRe
 // writeNextChunk submits a chunk and advances next to the following chunk.
 func (d *driver) writeNextChunk(t entity.Tenant, next *pb.WriteAnswerRequest) {
 	d.w.check.submit(d.ownCall(entity.Caller{Tenant: t}, next.CloneVT()))
-	next.Offset, next.Text = next.Offset+utf16Len(next.Text), canary
+	next.Offset = next.Offset + utf16Len(next.Text)
+	next.Text = canary
 }

@@ -11,8 +11,10 @@ import (
 // the call is left to time out.
 func (d *driver) planCall() {
 	d.conv = nil
-	tenant, users := d.caller(false).Tenant, d.shuffledUsers()
-	caller, callee := entity.UserCaller(tenant, users[0], devices[0]), entity.UserCaller(tenant, users[1], devices[0])
+	tenant := d.caller(false).Tenant
+	users := d.shuffledUsers()
+	caller := entity.UserCaller(tenant, users[0], devices[0])
+	callee := entity.UserCaller(tenant, users[1], devices[0])
 	open := d.ownCall(caller, &pb.OpenDirectRequest{UserId: callee.User})
 	ref := open.To
 	groups := slices.DeleteFunc(d.targetsFor("Groups."), func(t *conversationModel) bool {
@@ -34,7 +36,8 @@ func (d *driver) planCall() {
 	}
 	if !d.oneIn(3) {
 		d.pause()
-		signal, stay := &pb.SignalCallRequest{ConversationId: ref.ID, To: 2}, &pb.StayInCallRequest{ConversationId: ref.ID}
+		signal := &pb.SignalCallRequest{ConversationId: ref.ID, To: 2}
+		stay := &pb.StayInCallRequest{ConversationId: ref.ID}
 		plan(caller, signal, &signal.CallId)
 		plan(caller, stay, &stay.CallId)
 	}

@@ -150,7 +150,8 @@ func (o *oracle) openSide(t *conversationModel, user string, side pb.Side) {
 // recordParticipation records an action that reveals the user to the other participant and implicitly
 // accepts a request.
 func (t *conversationModel) recordParticipation(user string) {
-	if t.acceptRequest(user); t.isMember(user) && t.direct.silent == user {
+	t.acceptRequest(user)
+	if t.isMember(user) && t.direct.silent == user {
 		t.direct.silent = ""
 	}
 }
@@ -170,7 +171,8 @@ func (o *oracle) closeSide(t *conversationModel, user string) {
 	t.direct.closed = true
 	all := t.members[user]
 	last := &all[len(all)-1]
-	switch last.through = o.logs[t.ref]; {
+	last.through = o.logs[t.ref]
+	switch {
 	case last.from <= last.through:
 	case len(all) == 1: // The user never received anything.
 		delete(t.members, user)
@@ -248,7 +250,8 @@ func (o *oracle) observeSignals(ref entity.Ref, j *host.Job, out *entity.Outcome
 		return func() {}
 	}
 	return func() {
-		t, me := o.conversation(ref), c.Caller.User
+		t := o.conversation(ref)
+		me := c.Caller.User
 		for _, e := range out.Signals {
 			if problem := cmp.Or(t.checkDiscreet(me, e), t.checkMove(e)); problem != "" {
 				o.w.fail("%s: %s", ref, problem)

@@ -24,7 +24,8 @@ func (o *oracle) checkHomeFeed(c *entity.Call, posts []*pb.PostItem) string {
 
 // checkDiscovery checks that discovery results contain nothing that is hidden from the caller.
 func (o *oracle) checkDiscovery(c *entity.Call, all []*pb.DiscoveryItem) string {
-	tenant, user := c.To.Tenant, c.Caller.User
+	tenant := c.To.Tenant
+	user := c.Caller.User
 	for _, found := range all {
 		if owner := found.Person.GetUserId(); owner != "" {
 			if !o.mayReach(tenant, owner, user, true) {

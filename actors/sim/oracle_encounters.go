@@ -73,7 +73,8 @@ func (o *oracle) recordEncounterCall(c *entity.Call) {
 // as mutual only if both users waved.
 func (o *oracle) checkEncounters(c *entity.Call, reply *pb.ListEncountersResponse) string {
 	for _, p := range reply.People {
-		other, met := entity.User(c.To.Tenant, p.UserId), false
+		other := entity.User(c.To.Tenant, p.UserId)
+		met := false
 		for d := range o.encounterActions {
 			met = met || d.by == c.To && d.token != "" && o.encounterActions[encounterAction{by: other, token: d.token}]
 		}

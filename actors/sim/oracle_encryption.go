@@ -97,5 +97,6 @@ func (o *oracle) ciphertextMayExpire() bool {
 
 // recordTime widens the range of times that Steps have seen.
 func (o *oracle) recordTime(now time.Time) {
-	o.earliestTime, o.latestTime = min(cmp.Or(o.earliestTime, math.MaxInt64), now.UnixMilli()), max(o.latestTime, now.UnixMilli())
+	o.earliestTime = min(cmp.Or(o.earliestTime, math.MaxInt64), now.UnixMilli())
+	o.latestTime = max(o.latestTime, now.UnixMilli())
 }

@@ -49,7 +49,10 @@ func (p *fileModel) observeStep(rows *Model, ref entity.Ref, j *host.Job, out *e
 		use, ok := j.Tell().Call.Req.(*pb.UseFileRequest)
 		late = ok && !use.Ended && !hasFile(rows, ref, use.Id)
 	}
-	call, reply, tells, events := j.Call(), out.Reply, out.Tells, out.Events
+	call := j.Call()
+	reply := out.Reply
+	tells := out.Tells
+	events := out.Events
 	if out.Err != nil || out.Repeat {
 		call = nil
 	}
@@ -101,7 +104,8 @@ func (p *fileModel) recordCall(call *entity.Call, reply proto.Message) {
 		}
 	}
 	for _, u := range p.uploads {
-		u.deleted, u.unsent = u.deleted || u.ref == deleted, u.unsent || u.ref == complete
+		u.deleted = u.deleted || u.ref == deleted
+		u.unsent = u.unsent || u.ref == complete
 	}
 }
 
@@ -126,7 +130,8 @@ func (d *driver) planUpload() {
 
 // planEncryptedFile plans the internal calls for an encrypted upload, which may be abandoned or deleted.
 func (d *driver) planEncryptedFile(who entity.Caller) {
-	id, server := fmt.Sprintf("%016x%016x", d.w.rng.Uint64(), d.w.rng.Uint64()), entity.Caller{Tenant: who.Tenant}
+	id := fmt.Sprintf("%016x%016x", d.w.rng.Uint64(), d.w.rng.Uint64())
+	server := entity.Caller{Tenant: who.Tenant}
 	shard := pb.BlobIndexShard(id)
 	d.planOwn(who, &pb.AdmitEncryptedFileRequest{Id: id, Bytes: 9, DeleteToken: "token"})
 	d.planOwn(server, &pb.EncryptedFileProgressRequest{Shard: shard, Id: id, Received: 4})
@@ -144,12 +149,14 @@ func (d *driver) planEncryptedFile(who entity.Caller) {
 func (d *driver) planUploadSteps() {
 	p := &d.w.check.files
 	for _, e := range p.unopened {
-		if d.conv = d.w.check.oracle.conversations[e.Ref]; d.conv != nil {
+		d.conv = d.w.check.oracle.conversations[e.Ref]
+		if d.conv != nil {
 			d.planOpenViewOnce(e.Seq)
 		}
 	}
 	for _, e := range p.unreported {
-		if d.conv = d.w.check.oracle.conversations[e.Ref]; d.conv != nil && d.oneIn(2) {
+		d.conv = d.w.check.oracle.conversations[e.Ref]
+		if d.conv != nil && d.oneIn(2) {
 			d.planOwn(d.caller(false), &pb.SendReportRequest{ConversationId: e.Ref.ID, Seq: e.Seq, Reason: pb.Case_SEXUAL})
 		}
 	}
@@ -243,7 +250,8 @@ func (d *driver) latestUpload() *upload {
 // compareFiles waits for unused files to expire. It then checks that exactly the referenced files, and the
 // objects that they need, still exist.
 func (d *driver) compareFiles() {
-	w, p := d.w, &d.w.check.files
+	w := d.w
+	p := &d.w.check.files
 	for _, wait := range []time.Duration{unusedFileTTL, time.Minute, time.Minute, time.Minute} {
 		w.advance(wait)
 		w.sweep()
@@ -255,7 +263,8 @@ func (d *driver) compareFiles() {
 			c := d.ownCall(u.by, req)
 			return w.reg.Query(w.check.durable, c, w.check.queryEnv(c.To))
 		}
-		exists, carried := query(&pb.UploadRequest{Ref: u.ref}).Err == nil, !u.viewOnce && d.isReferenced(u.ref)
+		exists := query(&pb.UploadRequest{Ref: u.ref}).Err == nil
+		carried := !u.viewOnce && d.isReferenced(u.ref)
 		found, _ := query(&pb.LocateFileRequest{File: &pb.FilePlace{Ref: u.ref}}).Reply.(*pb.LocateFileResponse)
 		switch {
 		case exists && !carried:
@@ -276,7 +285,8 @@ func (d *driver) compareFiles() {
 
 // evidenceObjects returns the objects that cases refer to, and checks that they still exist.
 func (d *driver) evidenceObjects() map[string]bool {
-	w, objects := d.w, map[string]bool{}
+	w := d.w
+	objects := map[string]bool{}
 	for _, key := range w.check.durable.keys {
 		file := &pb.EvidenceFile{}
 		if table, _ := w.reg.TableOf([]byte(key)); table != "EvidenceFile" || file.UnmarshalVT(w.check.durable.rows[key]) != nil || file.Content == "" {
@@ -308,9 +318,11 @@ func (d *driver) isReferenced(ref string) bool {
 
 // writeCanaryFile makes a user send a file named after the canary to all their conversations.
 func (d *driver) writeCanaryFile(who entity.Caller) {
-	p, before := &d.w.check.files, len(d.w.check.files.uploads)
+	p := &d.w.check.files
+	before := len(d.w.check.files.uploads)
 	d.submit(who, "Files.Begin", &pb.BeginFileRequest{Bytes: 9, Name: canary})
-	if d.w.settle(); len(p.uploads) == before {
+	d.w.settle()
+	if len(p.uploads) == before {
 		return
 	}
 	u := p.uploads[len(p.uploads)-1]

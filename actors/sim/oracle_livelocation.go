@@ -38,11 +38,13 @@ func (d *driver) planLiveLocation() {
 func (d *driver) planLiveMoves() {
 	for _, t := range d.conversations() {
 		for _, seq := range slices.Sorted(maps.Keys(t.liveLocations)) {
-			tr, id := t.liveLocations[seq], t.ref.ID
+			tr := t.liveLocations[seq]
+			id := t.ref.ID
 			if tr.planned {
 				continue
 			}
-			tr.planned, d.conv = true, t
+			tr.planned = true
+			d.conv = t
 			move := &pb.MoveLiveRequest{ConversationId: id, Seq: seq, NearM: 500, Point: &pb.LivePoint{Latitude: 48 + d.w.rng.Float64()/200}}
 			end := []proto.Message{
 				&pb.ListLiveRequest{ConversationId: id}, &pb.StopLiveRequest{ConversationId: id, Seq: seq}, &pb.RevokeRequest{ConversationId: id, Seq: seq},

@@ -41,7 +41,9 @@ type attendee struct {
 // observeMeetups returns a function that records and checks a Step's effect on meetups. It must run after
 // the Step's events are recorded.
 func (o *oracle) observeMeetups(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
-	c, reply, writes := successfulCall(ref, j, out), out.Reply, out.Writes
+	c := successfulCall(ref, j, out)
+	reply := out.Reply
+	writes := out.Writes
 	var seated []*pb.NotifyOfPostRequest
 	for _, tell := range out.Tells {
 		if notice, ok := tell.Call.Req.(*pb.NotifyOfPostRequest); ok && notice.Why == pb.PostNotice_SEATED {
@@ -162,7 +164,8 @@ func (g *meetupModel) promote(date uint32, user string) bool {
 	if next == nil || next.user != user {
 		return false
 	}
-	next.guests, next.waitlisted = min(next.guests, g.guests), false
+	next.guests = min(next.guests, g.guests)
+	next.waitlisted = false
 	return true
 }
 
@@ -204,7 +207,8 @@ func (g *meetupModel) find(date uint32, user string) *attendee {
 
 func (g *meetupModel) checkAttendance(date uint32, user string, got *pb.Attendance) string {
 	own := g.find(date, user)
-	seated, place := own != nil && !own.waitlisted, uint32(slices.Index(g.waitlist(date), own)+1)
+	seated := own != nil && !own.waitlisted
+	place := uint32(slices.Index(g.waitlist(date), own) + 1)
 	if !g.over[date] && (seated != (got.GetState() == pb.Attendance_GOING) || place != got.GetPlace()) {
 		return fmt.Sprintf("attendance is %v, want seated = %v and waitlist position %d", got, seated, place)
 	}

@@ -44,7 +44,8 @@ func (o *oracle) observeMemberRows(ref entity.Ref, writes []entity.Write, grows 
 
 // checkMemberRows compares the rows of members with the events so far.
 func (o *oracle) checkMemberRows(t *conversationModel, written []membership, grows bool) {
-	unseen, large := "", t.large
+	unseen := ""
+	large := t.large
 	for _, m := range written {
 		in := m.role != pb.Role_ROLE_UNSPECIFIED
 		switch {
@@ -61,7 +62,8 @@ func (o *oracle) checkMemberRows(t *conversationModel, written []membership, gro
 		}
 		t.roles[m.user] = m.role
 	}
-	if o.resize(t); unseen != "" && !t.large && !t.channel {
+	o.resize(t)
+	if unseen != "" && !t.large && !t.channel {
 		o.w.fail("%s: %s has joined, but there is no event for it", t.ref, unseen)
 	}
 	if grew := t.large && !large; grew != grows {
@@ -137,7 +139,8 @@ func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bo
 		if t.posts.post != 0 { // Thread events have no recipients.
 			break
 		}
-		number, may := entity.UserNumber(t.ref.Tenant, user), t.inReadableRange(user, e.Seq)
+		number := entity.UserNumber(t.ref.Tenant, user)
+		may := t.inReadableRange(user, e.Seq)
 		if may && e.IsLastFor(number) == t.inReadableRange(user, e.Seq+1) {
 			o.w.fail("%s: event %d (%s) is marked as the last one for %s: %v, which is wrong", t.ref, e.Seq, e.Type.Name, user, e.IsLastFor(number))
 		}

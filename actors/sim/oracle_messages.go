@@ -93,7 +93,9 @@ func (t *conversationModel) checkReactions(user string, asked []uint64, resp *pb
 
 // checkPins validates the pins returned to a user. It returns a failure message or "".
 func (o *oracle) checkPins(c *entity.Call, resp *pb.ListPinsResponse) string {
-	t, user, shown := o.conversation(c.To), c.Caller.User, map[uint64]bool{}
+	t := o.conversation(c.To)
+	user := c.Caller.User
+	shown := map[uint64]bool{}
 	for _, item := range resp.Pins {
 		shown[item.Message.Seq] = true
 		if problem := o.checkReturnedEvent(t, user, item.Message); problem != "" {
@@ -127,7 +129,8 @@ func (o *oracle) observeForwards(j *host.Job, out *entity.Outcome) func() {
 		return func() {}
 	}
 	return func() {
-		req, caller := j.Call().Req.(*pb.ForwardRequest), j.Call().Caller
+		req := j.Call().Req.(*pb.ForwardRequest)
+		caller := j.Call().Caller
 		for i, e := range out.Events {
 			if req.ConversationId == e.Ref.ID { // checkAskReplies covers forwards from other conversations.
 				o.checkForwardedContent(e.Ref, caller.User, req.Seqs[i], e.Body.(*pb.MessageSent).Content)

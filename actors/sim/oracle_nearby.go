@@ -45,10 +45,12 @@ func (o *oracle) recordNearbyCall(c *entity.Call, reply proto.Message) {
 	case *pb.HideNearbyResponse:
 		o.hidden[c.To] = true
 	case *pb.ShowNearbyResponse:
-		cell, area = c.Req.(*pb.ShowNearbyRequest).Cell, reply.Area
+		cell = c.Req.(*pb.ShowNearbyRequest).Cell
+		area = reply.Area
 		delete(o.hidden, c.To)
 	case *pb.MoveNearbyResponse:
-		cell, area = c.Req.(*pb.MoveNearbyRequest).Cell, reply.Area
+		cell = c.Req.(*pb.MoveNearbyRequest).Cell
+		area = reply.Area
 		if reply.From != 0 && uint64(reply.From)%(tick*1000) != c.To.ID%tick*1000 {
 			o.w.fail("a move by %s becomes visible at %d, which is not the user's tick", c.Caller.User, reply.From)
 		}
@@ -92,7 +94,8 @@ func (d *driver) compareDistricts() {
 			got = append(got, user+" in "+place.area)
 		}
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		d.w.fail("the district indexes contain %q, want %q", got, want)
 	}
 }

@@ -24,7 +24,8 @@ func (o *oracle) observePage(ref entity.Ref, j *host.Job, out *entity.Outcome) f
 	if c == nil {
 		return func() {}
 	}
-	me, left := c.Caller.User, len(out.Events) > 0
+	me := c.Caller.User
+	left := len(out.Events) > 0
 	return func() {
 		t := o.conversation(ref)
 		want, here := t.isMember(me), t.isMember(me)
@@ -35,14 +36,17 @@ func (o *oracle) observePage(ref entity.Ref, j *host.Job, out *entity.Outcome) f
 			want = false
 		case *pb.AcceptFollowerRequest:
 			delete(t.page.removed, req.UserId)
-			want, here = true, t.isMember(req.UserId)
+			want = true
+			here = t.isMember(req.UserId)
 		case *pb.RemoveFollowerRequest:
 			if left {
 				t.page.removed[req.UserId] = true
 			}
-			want, here = false, t.isMember(req.UserId)
+			want = false
+			here = t.isMember(req.UserId)
 		case *pb.ApplyPageBlockRequest:
-			want, here = false, t.isMember(req.UserId)
+			want = false
+			here = t.isMember(req.UserId)
 		}
 		if want != here {
 			o.w.fail("%s: after %s by %s, following %s = %v, want %v", ref, c.Method.Name, me, t.page.owner, here, want)

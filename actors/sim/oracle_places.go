@@ -27,7 +27,8 @@ func (d *driver) planPlace() {
 		if d.conv.roles[user] < pb.Role_ADMIN {
 			continue
 		}
-		spot, until := placePoints[d.w.rng.IntN(len(placePoints))], int64(0)
+		spot := placePoints[d.w.rng.IntN(len(placePoints))]
+		until := int64(0)
 		if d.oneIn(3) {
 			until = d.w.core.Now().Add(time.Duration(1+d.w.rng.IntN(600)) * time.Second).UnixMilli()
 		}
@@ -62,7 +63,8 @@ func (d *driver) comparePlaces() {
 		case "PlaceLocation":
 			row := &pb.PlaceLocation{}
 			_ = row.UnmarshalVT(val) // Another check reports invalid rows.
-			placed, ranked = append(placed, fmt.Sprint(ref, entity.User(ref.Tenant, row.UserId))), append(ranked, fmt.Sprint(ref, row.Rank))
+			placed = append(placed, fmt.Sprint(ref, entity.User(ref.Tenant, row.UserId)))
+			ranked = append(ranked, fmt.Sprint(ref, row.Rank))
 			if t := d.w.check.oracle.conversations[ref]; !t.isMember(row.UserId) || t.roles[row.UserId] < pb.Role_ADMIN {
 				d.w.fail("place %s is attributed to %s, who is not an admin", ref, row.UserId)
 			}

@@ -53,7 +53,9 @@ func newPostsModel() postsModel {
 // observePosts returns a function that records a Step's effect on posts. It must run before the Step's
 // events are recorded.
 func (o *oracle) observePosts(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
-	c, reply, writes := successfulCall(ref, j, out), out.Reply, out.Writes
+	c := successfulCall(ref, j, out)
+	reply := out.Reply
+	writes := out.Writes
 	return func() {
 		for _, w := range writes {
 			if w.End == nil && entity.RefOfKey(w.Key) == ref {
@@ -88,7 +90,8 @@ func (o *oracle) recordPostRow(ref entity.Ref, w entity.Write) {
 			return
 		}
 		f := &o.conversation(ref).posts
-		if f.cases = slices.DeleteFunc(f.cases, func(id uint64) bool { return id == last }); w.Val != nil {
+		f.cases = slices.DeleteFunc(f.cases, func(id uint64) bool { return id == last })
+		if w.Val != nil {
 			f.cases = append(f.cases, last)
 		}
 	}
@@ -177,7 +180,8 @@ func (t *conversationModel) needsStub(seq uint64) bool {
 // withholds reports whether a post, comment or public message is hidden from a user even though it is in
 // their readable range.
 func (t *conversationModel) withholds(user string, seq uint64) bool {
-	said, above := t.messages[seq], t.posts.parent
+	said := t.messages[seq]
+	above := t.posts.parent
 	switch {
 	case t.visits(user, seq):
 		return !t.isPublicMessage(user, seq)
@@ -188,7 +192,8 @@ func (t *conversationModel) withholds(user string, seq uint64) bool {
 	case !t.mayReadThread(user), t.posts.widened[seq] < above.posts.widened[t.posts.post] && user != above.messages[t.posts.post].by:
 		return true
 	}
-	o, tenant := t.oracle, t.ref.Tenant
+	o := t.oracle
+	tenant := t.ref.Tenant
 	if above.audienceKind(t.posts.post) > pb.Readers_MEMBERS && o.minors[entity.User(tenant, user)] {
 		return o.protectsMinor(tenant, said.by, user) || !o.mayReach(tenant, said.by, user, false)
 	}
@@ -271,7 +276,8 @@ func (t *conversationModel) thread(seq uint64) *conversationModel {
 
 // checkPosts validates the result of a query about posts or comments. It returns a failure message or "".
 func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
-	t, user := o.conversations[c.To], c.Caller.User
+	t := o.conversations[c.To]
+	user := c.Caller.User
 	if req, ok := c.Req.(*pb.ListCommentsRequest); ok {
 		return checkComments(o.conversations[entity.Conversation(c.To.Tenant, req.ConversationId)], user, req, res)
 	}

@@ -67,7 +67,8 @@ func (d *driver) planPublicChat() {
 	if i < 0 {
 		return
 	}
-	id, owner := d.conv.ref.ID, userIDs[i]
+	id := d.conv.ref.ID
+	owner := userIDs[i]
 	name := d.pick("bobby", fmt.Sprint("chat_", id))
 	d.plan(owner, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: d.content()})
 	d.plan(owner, "Groups.SetUsername", &pb.SetGroupUsernameRequest{ConversationId: id, Username: name})

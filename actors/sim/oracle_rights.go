@@ -54,7 +54,8 @@ func (o *oracle) observeRights(ref entity.Ref, j *host.Job, now time.Time, out *
 			return
 		}
 		t = o.conversation(ref)
-		if t.expireSanctions(now.UnixMilli()); c == nil {
+		t.expireSanctions(now.UnixMilli())
+		if c == nil {
 			return
 		}
 		if edit, ok := c.Req.(*pb.EditRequest); ok {
@@ -115,7 +116,8 @@ func (t *conversationModel) recordRightsCall(c *entity.Call, reply proto.Message
 	case *pb.CreateInviteLinkRequest:
 		l.link = reply.(*pb.CreateInviteLinkResponse).Link.Token
 	case *pb.CreateTribeRequest:
-		l.lastRole, l.withheld = 1, req.Permissions.GetWithheld()
+		l.lastRole = 1
+		l.withheld = req.Permissions.GetWithheld()
 		l.roles[1] = &pb.CustomRole{Allows: []pb.Right_Kind{pb.Right_DELETE_MESSAGES, pb.Right_BAN}} // The role's other rights are irrelevant here.
 	case *pb.ChangeTribeRequest:
 		if len(req.Permissions.GetWithheld()) > 0 {
@@ -151,7 +153,8 @@ func (t *conversationModel) recordOriginal(seq uint64, after *pb.Content) {
 // dropGrants removes the rights that a departing member's roles grant, but keeps their denials.
 func (l *rightsModel) dropGrants(user string) {
 	for id := range l.held[user] {
-		if l.held[user][id] = false; len(l.roles[id].GetDenies()) == 0 {
+		l.held[user][id] = false
+		if len(l.roles[id].GetDenies()) == 0 {
 			delete(l.held[user], id)
 		}
 	}
@@ -228,7 +231,8 @@ func (d *driver) planRestriction() {
 
 // planCustomRole plans calls that create and assign a role, and sometimes change or delete it.
 func (d *driver) planCustomRole(owner, whom string, rights []pb.Right_Kind) {
-	id, next := d.conv.ref.ID, d.conv.rights.lastRole+1
+	id := d.conv.ref.ID
+	next := d.conv.rights.lastRole + 1
 	role := &pb.CreateCustomRoleRequest{ConversationId: id, Name: fmt.Sprint("role ", next), Denies: rights}
 	if d.oneIn(3) {
 		role.Allows, role.Denies = rights, nil
@@ -255,7 +259,8 @@ func (d *driver) planJoinRequests() {
 	for _, user := range slices.DeleteFunc(d.shuffledUsers(), d.conv.isMember) {
 		d.plan(user, "Groups.Join", &pb.JoinRequest{ConversationId: id, Link: d.conv.rights.link})
 		d.plan(user, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: id, Text: "please"})
-		if d.pause(); d.oneIn(3) {
+		d.pause()
+		if d.oneIn(3) {
 			d.plan(user, "Groups.WithdrawRequest", &pb.WithdrawJoinRequestRequest{ConversationId: id})
 		}
 		d.plan(owner, "Groups.Decide", &pb.DecideJoinRequestRequest{ConversationId: id, UserId: user, Approve: !d.oneIn(3)})

@@ -31,7 +31,8 @@ func (d *driver) ownCall(who entity.Caller, req proto.Message) *entity.Call {
 // planSignIn plans the internal calls for a sign-in and for credential changes. A crash may interrupt the
 // sequence at any point.
 func (d *driver) planSignIn() {
-	who, name := d.signInCaller(d.pick(signInUsers...)), d.pick(addresses...)
+	who := d.signInCaller(d.pick(signInUsers...))
+	name := d.pick(addresses...)
 	proved := func(way pb.Credential_Method, name string) *pb.VerifiedProof {
 		return &pb.VerifiedProof{Id: d.w.rng.Uint64(), Credential: &pb.Credential{Method: way, Name: name}}
 	}
@@ -48,7 +49,8 @@ func (d *driver) planSignIn() {
 		&pb.SignInDeviceRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), Reclaim: true, Replaces: d.pick(signInUsers...)},
 	}
 	if d.oneIn(3) { // A device on another network tries to reclaim an account with its anchor.
-		joe, anchor := d.signInCaller("joe"), func() *pb.VerifiedProof { return proved(pb.Credential_MAIL, "+joe") }
+		joe := d.signInCaller("joe")
+		anchor := func() *pb.VerifiedProof { return proved(pb.Credential_MAIL, "+joe") }
 		far := joe
 		far.Device = fmt.Sprint("far", d.w.rng.IntN(100))
 		d.planned = append(d.planned,

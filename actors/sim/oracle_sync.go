@@ -118,13 +118,15 @@ func (o *oracle) checkSyncPage(c *entity.Call, resp *pb.SyncResponse) string {
 			return fmt.Sprintf("conversation %d: %s", item.Dialog.ConversationId, problem)
 		}
 	}
-	dev.token, dev.paging = resp.Token, resp.More
+	dev.token = resp.Token
+	dev.paging = resp.More
 	if dev.paging {
 		return ""
 	}
 	dev.begun = dev.token != ""
 	for id, want := range dev.want {
-		has, still := dev.has[id], o.dialogs[dev.owner.Ref()][id] == want.joins
+		has := dev.has[id]
+		still := o.dialogs[dev.owner.Ref()][id] == want.joins
 		ref := entity.Conversation(dev.owner.Tenant, id)
 		floor := o.floor(ref, dev.owner.User)
 		if floor > want.through || has != nil && o.conversation(ref).allExpired(dev.owner.User, max(has.through, floor-1), want.through) {
@@ -175,7 +177,8 @@ func (o *oracle) applySyncedDialog(dev *device, item *pb.SyncedDialog) string {
 		}
 		return ""
 	}
-	has.dialog, has.joins = item.Dialog, entered
+	has.dialog = item.Dialog
+	has.joins = entered
 	if item.More {
 		from := item.Events[0].Seq
 		if hole, ok := bodyOf(item.Events[0]).(*pb.Hole); ok {
@@ -337,7 +340,8 @@ func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) stri
 		return fmt.Sprintf("it has the dialogs %v, want %v", got, want)
 	}
 	for id, item := range list {
-		has, t := dev.has[id], o.conversation(entity.Conversation(dev.owner.Tenant, id))
+		has := dev.has[id]
+		t := o.conversation(entity.Conversation(dev.owner.Tenant, id))
 		want := map[uint64]*pb.Content{}
 		for seq, s := range t.messages {
 			if seq > has.base && t.mayRead(dev.owner.User, seq) {
@@ -351,7 +355,8 @@ func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) stri
 			}
 		}
 		same := maps.EqualFunc(has.messages, want, func(a, b *pb.Content) bool { return proto.Equal(a, b) })
-		got, now := has.dialog.State, item.State
+		got := has.dialog.State
+		now := item.State
 		switch {
 		case !same:
 			return fmt.Sprintf("it has the messages %v in conversation %d, want %v", has.messages, id, want)

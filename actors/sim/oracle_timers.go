@@ -147,7 +147,8 @@ func minSenderRole(ref entity.Ref, writes []entity.Write) (least pb.Role, change
 		row := &pb.Conversation{}
 		if ref.Kind == pb.Kind_CONVERSATION && w.Val != nil && w.Key[kindAt] == byte(ref.Kind) && w.Key[tableAt] == conversationTable &&
 			proto.Unmarshal(w.Val, row) == nil {
-			least, changed = row.GetPermissions().GetSend(), true
+			least = row.GetPermissions().GetSend()
+			changed = true
 		}
 	}
 	return least, changed
@@ -162,7 +163,8 @@ func (l *timersModel) recordCall(c *entity.Call, reply proto.Message, now time.T
 		l.waiting[scheduledKey{author, id}] = &pb.ScheduledItem{Id: id, Content: req.Content, Reply: req.Reply, At: req.At, Silent: req.Silent}
 	case *pb.ChangeScheduledRequest:
 		item := l.waiting[scheduledKey{author, req.Id}]
-		if item.Refused = false; req.Content != nil {
+		item.Refused = false
+		if req.Content != nil {
 			item.Content = req.Content
 		}
 		if req.At != 0 {
@@ -217,7 +219,8 @@ func dueOf(item *pb.ScheduledItem) int64 {
 
 // recordDue validates a scheduled message and moves it from waiting to due.
 func (o *oracle) recordDue(t *conversationModel, c entity.Call, id uint64, now time.Time) {
-	what, name := c.Req.(*pb.SendRequest), scheduledKey{c.Caller.User, id}
+	what := c.Req.(*pb.SendRequest)
+	name := scheduledKey{c.Caller.User, id}
 	item := t.timers.waiting[name]
 	answers := what.Reply == nil || proto.Equal(item.GetReply(), what.Reply) // The message that it replies to may have been deleted.
 	if item == nil || item.Refused || item.At > now.UnixMilli() || !proto.Equal(item.Content, what.Content) || item.Silent != what.Silent || !answers {
@@ -274,7 +277,8 @@ func (o *oracle) checkScheduledSend(t *conversationModel, c entity.Call, refused
 	}
 	// The message that it replies to may have been deleted.
 	replies := t.timers.due[i].what.Reply.GetSeq() != 0
-	t.timers.due[i].tried, t.timers.due[i].item.Refused = true, refused != nil
+	t.timers.due[i].tried = true
+	t.timers.due[i].item.Refused = refused != nil
 	may := t.mayWrite(user, c.Req.(*pb.SendRequest).Content)
 	if refused != nil && refused.Code == entity.Denied && t.direct.waits != "" {
 		return // The other user has not accepted the request yet.
@@ -324,7 +328,8 @@ func (o *oracle) recordRetention(t *conversationModel, e *entity.Event, body pro
 
 // checkScheduled validates a user's list of scheduled messages. It returns a failure message or "".
 func (o *oracle) checkScheduled(c *entity.Call, resp *pb.ScheduledResponse) string {
-	t, listed := o.conversation(c.To), 0
+	t := o.conversation(c.To)
+	listed := 0
 	after := c.Req.(*pb.ScheduledRequest).After
 	for _, item := range resp.Messages {
 		if want := t.timers.waiting[scheduledKey{c.Caller.User, item.Id}]; item.Id <= after || !proto.Equal(item, want) {
@@ -394,7 +399,8 @@ func (o *oracle) readableMarkers() map[string]bool {
 			note(l.what.Content)
 		}
 	}
-	o.readable, o.readableAt = all, o.w.check.commits
+	o.readable = all
+	o.readableAt = o.w.check.commits
 	return all
 }
 
@@ -429,7 +435,8 @@ func (d *driver) targetScheduledMessage(method string, caller *entity.Caller) {
 	})
 	name := names[d.w.rng.IntN(len(names))]
 	d.item = name.id
-	caller.Tenant, caller.User = d.conv.ref.Tenant, name.author
+	caller.Tenant = d.conv.ref.Tenant
+	caller.User = name.author
 	caller.Number = entity.UserNumber(caller.Tenant, caller.User)
 }
 

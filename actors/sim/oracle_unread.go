@@ -64,7 +64,9 @@ func (o *oracle) observeMentions(e *entity.Event, env entity.Env) func() {
 	return func() {
 		t := o.conversation(e.Ref)
 		s := t.messages[seq]
-		s.mentionable, s.replyToAuthor, s.mayMentionAll = heeding, "", t.group && !t.channel && !t.posts.tribe
+		s.mentionable = heeding
+		s.replyToAuthor = ""
+		s.mayMentionAll = t.group && !t.channel && !t.posts.tribe
 		if to := t.messages[s.replyTo]; to != nil && to.content != nil && t.group && !t.channel && !t.posts.tribe && !entity.IsAssistant(s.by) {
 			s.replyToAuthor = to.by
 		}
@@ -196,7 +198,8 @@ func (o *oracle) checkDialogList(c *entity.Call, list *pb.ListDialogsResponse) s
 
 // checkReaders validates the list of a message's readers. It returns a failure message or "".
 func (o *oracle) checkReaders(c *entity.Call, resp *pb.ReadersResponse) string {
-	t, seq := o.conversation(c.To), c.Req.(*pb.ReadersRequest).Seq
+	t := o.conversation(c.To)
+	seq := c.Req.(*pb.ReadersRequest).Seq
 	if t.messages[seq].by != c.Caller.User {
 		return "it names the readers of another user's message"
 	}
@@ -228,9 +231,11 @@ type tenantUser struct {
 // observeReadMarkers returns a function that records channel members' read positions from a Step's rows.
 // Sending a message advances the author's position, but channel events do not identify their author.
 func (o *oracle) observeReadMarkers(ref entity.Ref, writes []entity.Write) func() {
-	read, numbers := map[uint32]uint64{}, map[string]uint32{}
+	read := map[uint32]uint64{}
+	numbers := map[string]uint32{}
 	for _, w := range writes {
-		marker, member := &pb.ReadMarker{}, &pb.Member{}
+		marker := &pb.ReadMarker{}
+		member := &pb.Member{}
 		switch {
 		case w.End != nil || w.Val == nil || len(w.Key) <= tableAt || w.Key[kindAt] != byte(pb.Kind_CONVERSATION):
 		case w.Key[tableAt] == markerTable && proto.Unmarshal(w.Val, marker) == nil:

@@ -32,7 +32,8 @@ func (w *world) backUp() *backup {
 	b := &backup{disk: w.disk.CrashClone(vfs.CrashCloneCfg{}), rows: w.check.durable.Clone(), logs: w.check.oracle.heads()}
 	for _, f := range w.consumers {
 		then := *f
-		then.wanted, then.handled = maps.Clone(f.wanted), maps.Clone(f.handled)
+		then.wanted = maps.Clone(f.wanted)
+		then.handled = maps.Clone(f.handled)
 		b.consumers = append(b.consumers, then)
 	}
 	return b
@@ -40,9 +41,13 @@ func (w *world) backUp() *backup {
 
 // restore starts the node from a backup and replays the erasure list, as a real server does at startup.
 func (d *driver) restore(b *backup) error {
-	w, c := d.w, d.w.check
+	w := d.w
+	c := d.w.check
 	w.trace("restore")
-	w.disk, c.durable, c.oracle.logs, c.released = b.disk, b.rows, b.logs, nil
+	w.disk = b.disk
+	c.durable = b.rows
+	c.oracle.logs = b.logs
+	c.released = nil
 	for i, f := range w.consumers {
 		*f = b.consumers[i]
 	}

@@ -298,7 +298,8 @@ func (s *Server) due() (first entity.DueTimer, ok bool, err error) {
 	for shard := range uint16(entity.Shards) {
 		_, err = entity.DueTimers(s.storeOf(shard), shard, s.now, func(d entity.DueTimer) bool {
 			if !ok || d.At < first.At {
-				first, ok = d, true
+				first = d
+				ok = true
 			}
 			return false
 		})
@@ -531,9 +532,13 @@ func (s *Server) step(method string, ref entity.Ref, step func(*entity.Memory) e
 
 // reserve runs a reservation while the Step that made it waits.
 func (s *Server) reserve(q *entity.PendingAsk) error {
-	answers, method, path := s.answers, s.network.method, s.network.path
+	answers := s.answers
+	method := s.network.method
+	path := s.network.path
 	out, err := s.step(q.Method.Name, q.To, func(m *entity.Memory) entity.Outcome { return m.Step(s.reg, q.Reservation, s.env()) })
-	s.answers, s.network.method, s.network.path = answers, method, path
+	s.answers = answers
+	s.network.method = method
+	s.network.path = path
 	s.tells = append(s.tells, out.Tells...)
 	q.Answer(out.Reply, out.Err)
 	return err
@@ -580,7 +585,8 @@ func (s *Server) stepOnce(ref entity.Ref, step func(*entity.Memory) entity.Outco
 		delete(s.memories, ref) // It has cached the original writes.
 	}
 	st := s.storeOf(ref.Shard())
-	if s.commit(st, out.Writes); len(out.Writes) > 0 {
+	s.commit(st, out.Writes)
+	if len(out.Writes) > 0 {
 		st.lastWrites[ref] = st.revision
 	}
 	warm.MarkDurable(out.Version)

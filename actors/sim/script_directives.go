@@ -30,8 +30,10 @@ func (s *Server) Policy() *policy.Policy { return s.policy }
 func (s *Server) Fork() *Server {
 	fork := NewServer(s.reg)
 	fork.SetPolicy(*s.policy)
-	fork.now, fork.Tamper = s.now, s.Tamper
-	fork.stores[0].rows, fork.stores[0].revision = s.Rows().Clone(), s.stores[0].revision
+	fork.now = s.now
+	fork.Tamper = s.Tamper
+	fork.stores[0].rows = s.Rows().Clone()
+	fork.stores[0].revision = s.stores[0].revision
 	return fork
 }
 

@@ -25,7 +25,8 @@ func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 	if joined, is := reply.(*pb.JoinCallResponse); is {
 		reply = joined.Call
 	}
-	name, m := "$"+arg.Vals[0], reply.ProtoReflect()
+	name := "$" + arg.Vals[0]
+	m := reply.ProtoReflect()
 	for _, field := range []protoreflect.Name{"conversation_id", "call_id", "case_id", "cases", "sanctions", "token", "order_id", "pack_id", "query_id", "ref"} {
 		switch fd := m.Descriptor().Fields().ByName(field); {
 		case fd == nil || !m.Has(fd):
@@ -33,7 +34,8 @@ func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 			first := m.Get(fd).List().Get(0).Message()
 			s.bindNumber(name, first.Get(first.Descriptor().Fields().ByName("id")).Uint())
 		case fd.Kind() == protoreflect.StringKind:
-			s.names[name], s.print.tokens[m.Get(fd).String()] = m.Get(fd).String(), name
+			s.names[name] = m.Get(fd).String()
+			s.print.tokens[m.Get(fd).String()] = name
 		default:
 			s.bindNumber(name, m.Get(fd).Uint())
 		}
@@ -44,5 +46,6 @@ func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 func (s *Server) Named(name string) string { return s.names[name] }
 
 func (s *Server) bindNumber(name string, n uint64) {
-	s.names[name], s.print.conversations[n] = strconv.FormatUint(n, 10), name
+	s.names[name] = strconv.FormatUint(n, 10)
+	s.print.conversations[n] = name
 }

@@ -175,7 +175,8 @@ func (t *soakRun) call(user, method string, req proto.Message) (reply proto.Mess
 	call := &entity.Call{Method: t.reg.ByName(method), To: caller.Ref(), Caller: caller, Req: req}
 	if !call.Method.Internal { // NewCall does not accept internal methods.
 		var refused *entity.Error
-		if call, refused = t.reg.NewCall(call.Method, caller, req); refused != nil {
+		call, refused = t.reg.NewCall(call.Method, caller, req)
+		if refused != nil {
 			t.world.fail("%s: %s", method, refused.Msg)
 			return nil
 		}
@@ -311,7 +312,8 @@ func (t *soakRun) randomAction() {
 	}
 	n = rng.IntN(n)
 	for _, a := range soakActions {
-		if n -= a.percent; n >= 0 {
+		n -= a.percent
+		if n >= 0 {
 			continue
 		}
 		if a.authorOnly {
@@ -366,7 +368,8 @@ func (t *soakRun) collectStats(day int) StoreStats {
 	}
 	view := w.db.Snapshot()
 	err = view.Scan(nil, nil, false, func(key, val []byte) bool {
-		name, bytes := t.rowName(key, val), len(key)+len(val)
+		name := t.rowName(key, val)
+		bytes := len(key) + len(val)
 		n := c.Tables[name]
 		c.Tables[name] = RowStats{n.Rows + 1, n.Bytes + bytes}
 		c.All = RowStats{c.All.Rows + 1, c.All.Bytes + bytes}

@@ -26,7 +26,8 @@ var ErrRetention = errors.New("wrong retention")
 // early.
 func (t *soakRun) checkRetention() {
 	w := t.world
-	now, ends := w.core.Now(), map[string]time.Time{}
+	now := w.core.Now()
+	ends := map[string]time.Time{}
 	view := w.db.Snapshot()
 	err := view.Scan(nil, nil, false, func(key, val []byte) bool {
 		table, err := t.reg.TableOf(key)

@@ -59,7 +59,8 @@ func runSharded(reg *entity.Registry, directives []datadriven.TestData) (violati
 	seen := map[string]bool{}
 	report := func(violation string) {
 		if !seen[violation] {
-			seen[violation], violations = true, append(violations, d.Pos+": "+violation)
+			seen[violation] = true
+			violations = append(violations, d.Pos+": "+violation)
 		}
 	}
 	s := NewShardedServer(reg, report)
@@ -176,7 +177,8 @@ func (n *network) StoreOf(shard uint16) int { return StoreOf(shard) }
 // Exchange implements entity.Stores. Real stores would work in parallel, so only the batch with the most
 // nested round trips adds to the path.
 func (n *network) Exchange(batches []*entity.Batch) error {
-	s, before := n.server, n.path
+	s := n.server
+	before := n.path
 	var methods, slowest []string
 	for _, b := range batches {
 		if s.Unreachable != nil && s.Unreachable(b.Store) {
@@ -185,7 +187,8 @@ func (n *network) Exchange(batches []*entity.Batch) error {
 		n.path = nil
 		var out entity.Outcome
 		st := s.stores[b.Store]
-		if b.Reply, out = s.reg.AnswerBatch(s.queryRows(st), b.Request, s.queryEnv(st)); out.Panic != "" {
+		b.Reply, out = s.reg.AnswerBatch(s.queryRows(st), b.Request, s.queryEnv(st))
+		if out.Panic != "" {
 			n.violate("panics on another store: %s", out.Panic)
 		}
 		if len(n.path) > len(slowest) {
@@ -216,7 +219,11 @@ func methodsOf(b *entity.Batch) (methods []string) {
 }
 
 // begin starts measuring a call, a tell or a timer.
-func (n *network) begin(method string) { n.method, n.path, n.traffic = method, nil, Traffic{} }
+func (n *network) begin(method string) {
+	n.method = method
+	n.path = nil
+	n.traffic = Traffic{}
+}
 
 // end checks the round trips since begin.
 func (n *network) end() {
@@ -224,7 +231,8 @@ func (n *network) end() {
 	if m := n.server.reg.ByName(n.method); m != nil && m.ExtraRoundTrips {
 		limit = entity.MaxExtraRoundTrips
 	}
-	if n.traffic.RoundTrips = len(n.path); len(n.path) > limit {
+	n.traffic.RoundTrips = len(n.path)
+	if len(n.path) > limit {
 		n.violate("takes %d round trips in sequence, but the limit is %d:\n%s", len(n.path), limit, strings.Join(n.path, "\n"))
 	}
 }

@@ -15,7 +15,10 @@ import (
 // registryWith returns the Counters feature with a hook that runs before Counters.Redo.
 func registryWith(t *testing.T, hook func(entity.Viewer)) *entity.Registry {
 	reg, err := entitytest.Registry(entity.Feature{Name: "hook", Parts: []entity.Part{
-		entity.Before(func(tx *entity.Tx, _ *entitytest.RedoRequest) error { hook(tx); return nil }),
+		entity.Before(func(tx *entity.Tx, _ *entitytest.RedoRequest) error {
+			hook(tx)
+			return nil
+		}),
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -47,8 +50,17 @@ func TestShardedServer_ChecksRoundTrips(t *testing.T) {
 		{"Each", none, 2, func(v entity.Viewer) {
 			entity.Each(v, []uint64{2, 3, 4, 5, 6, 7, 8, 9}, func(id uint64) bool { return askNested(v, id) })
 		}},
-		{"six round trips", none, 6, func(v entity.Viewer) { askNested(v, 2); askNested(v, 3); askNested(v, 4) }},
-		{"seven", "takes 7 round trips", 7, func(v entity.Viewer) { askNested(v, 2); askNested(v, 3); askNested(v, 4); askSum(v, 5) }},
+		{"six round trips", none, 6, func(v entity.Viewer) {
+			askNested(v, 2)
+			askNested(v, 3)
+			askNested(v, 4)
+		}},
+		{"seven", "takes 7 round trips", 7, func(v entity.Viewer) {
+			askNested(v, 2)
+			askNested(v, 3)
+			askNested(v, 4)
+			askSum(v, 5)
+		}},
 		{"Ask in a loop", loop, 2, func(v entity.Viewer) { twice(func(id uint64) { askSum(v, id) }) }},
 		{"AskAll in a loop", loop, 2, func(v entity.Viewer) {
 			twice(func(id uint64) { entity.AskAll[*entitytest.SumResponse](v, []*entitytest.SumRequest{{CounterId: id}}) })
@@ -60,7 +72,8 @@ func TestShardedServer_ChecksRoundTrips(t *testing.T) {
 		}},
 	}
 	var handler func(entity.Viewer)
-	reg, ann := registryWith(t, func(v entity.Viewer) { handler(v) }), entity.UserCaller(1, "ann", "phone")
+	reg := registryWith(t, func(v entity.Viewer) { handler(v) })
+	ann := entity.UserCaller(1, "ann", "phone")
 	redo, _ := reg.NewInternalCall(ann, &entitytest.RedoRequest{CounterId: 1})
 	for _, c := range cases {
 		got := ""
@@ -72,7 +85,8 @@ func TestShardedServer_ChecksRoundTrips(t *testing.T) {
 		}
 		s.WithView(ann, func(v *entity.View) { c.handler(v) })
 		check("query")
-		got, handler = "", c.handler
+		got = ""
+		handler = c.handler
 		if _, err := s.Call(redo); err != nil {
 			t.Fatal(err)
 		}
@@ -81,7 +95,8 @@ func TestShardedServer_ChecksRoundTrips(t *testing.T) {
 }
 
 func TestShardedServer_AllowsLoopWithinReadAhead(t *testing.T) {
-	reg, ids := registryWith(t, nil), []uint64{2, 3, 4, 5, 6, 7, 8, 9}
+	reg := registryWith(t, nil)
+	ids := []uint64{2, 3, 4, 5, 6, 7, 8, 9}
 	for limit, want := range map[int]int{8: 2, 6: 4} {
 		looped := false
 		s := NewShardedServer(reg, func(string) { looped = true })
@@ -97,7 +112,8 @@ func TestShardedServer_AllowsLoopWithinReadAhead(t *testing.T) {
 }
 
 func TestShardedServer_ReportsForeignRows(t *testing.T) {
-	reg, ann := registryWith(t, nil), entity.UserCaller(1, "ann", "phone")
+	reg := registryWith(t, nil)
+	ann := entity.UserCaller(1, "ann", "phone")
 	for id := uint64(1); id <= 16; id++ {
 		got := ""
 		s := NewShardedServer(reg, func(violation string) { got = violation })

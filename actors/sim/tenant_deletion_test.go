@@ -51,16 +51,19 @@ func TestTenantDeletion_SurvivesPowerCutAtEveryCommit(t *testing.T) {
 			cut.interrupted = true
 			cut.open()
 			state := cut.state()
-			if found[state]++; state == pb.StoredTenant_ACTIVE && cut.deletionAcked {
+			found[state]++
+			if state == pb.StoredTenant_ACTIVE && cut.deletionAcked {
 				t.Fatalf("seed %d: an acknowledged deletion was lost", seed)
 			}
-			if cut.verify(); state == pb.StoredTenant_ACTIVE {
+			cut.verify()
+			if state == pb.StoredTenant_ACTIVE {
 				cut.requestDeletion() // As the erasure list does after a restore.
 			}
 			cut.finishAndCheck()
 		}
 	}
-	if t.Logf("power cuts by the state that survived: %v", found); len(found) != 3 {
+	t.Logf("power cuts by the state that survived: %v", found)
+	if len(found) != 3 {
 		t.Error("want power cuts before, during and after the deletion")
 	}
 }
@@ -175,7 +178,10 @@ func (n *deletionNode) afterPowerCut(seed uint64) *deletionNode {
 func (n *deletionNode) open() {
 	n.db, n.index, n.served = n.openStore(n.disk), n.openStore(n.indexDisk), new(tenancy.Registry)
 	cfg := n.config(n.db)
-	cfg.Served, cfg.LoadStoredTenants, cfg.Index, cfg.Consumers = n.served, n.followRegistry, testIndex{n.index}, map[string]host.Consumer{"webhooks": n}
+	cfg.Served = n.served
+	cfg.LoadStoredTenants = n.followRegistry
+	cfg.Index = testIndex{n.index}
+	cfg.Consumers = map[string]host.Consumer{"webhooks": n}
 	cfg.MaxScannedTimers = 3 + 5*n.rng.IntN(3)
 	var err error
 	n.core, err = host.NewCore(cfg)
@@ -282,7 +288,8 @@ func (n *deletionNode) schedule(t entity.Tenant, in time.Duration) {
 // afterCommit after each commit.
 func (n *deletionNode) deleteUnderLoad(afterCommit func()) {
 	for step := 0; !n.core.Deletions().Finished(deletedTenant); step++ {
-		if n.must(n.failure); step == 150 {
+		n.must(n.failure)
+		if step == 150 {
 			n.requestDeletion()
 		} else if step > 20_000 {
 			n.t.Fatal("the deletion does not finish")
@@ -327,7 +334,8 @@ func (n *deletionNode) drain() {
 		case len(n.queries) > 0:
 			n.query()
 		default:
-			if n.take(); n.group == nil && !n.core.IndexSome() {
+			n.take()
+			if n.group == nil && !n.core.IndexSome() {
 				return
 			}
 		}

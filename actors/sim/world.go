@@ -112,7 +112,10 @@ func newWorld(seed uint64, reg *entity.Registry, active mutant.ID, trace func(st
 
 // start starts the node on the disk, as after a reboot.
 func (w *world) start() error {
-	w.queues, w.queries, w.timers, w.group = nil, nil, nil, nil
+	w.queues = nil
+	w.queries = nil
+	w.timers = nil
+	w.group = nil
 	fs := storage.SyncHook(w.disk, func() {
 		if w.atSync != nil {
 			w.atSync()
@@ -144,7 +147,9 @@ func (w *world) config(db *storage.DB) host.Config {
 		MaxTellsPerCaller: 3, // Low enough to trigger backpressure.
 	}
 	if w.check != nil {
-		config.Listener, config.Observe, config.Answered = w.check, w.check.observe, w.check.checkAskReplies
+		config.Listener = w.check
+		config.Observe = w.check.observe
+		config.Answered = w.check.checkAskReplies
 	}
 	return config
 }
@@ -260,7 +265,8 @@ func (w *world) runNextJob() {
 
 // take starts a group commit. Steps keep running until sync completes the commit.
 func (w *world) take() {
-	if w.group = w.core.Take(); w.group != nil && w.check != nil {
+	w.group = w.core.Take()
+	if w.group != nil && w.check != nil {
 		w.check.onTake()
 	}
 }
@@ -341,7 +347,8 @@ func (w *world) crash(midSync bool) error {
 			}
 		}
 	}
-	if clone(); failed != nil {
+	clone()
+	if failed != nil {
 		return fmt.Errorf("cut the power: %w", failed)
 	}
 	if err := w.db.Close(); err != nil {
@@ -374,7 +381,8 @@ func (w *world) settle() {
 		case len(w.queries) > 0:
 			w.query()
 		default:
-			if w.take(); w.group == nil && len(w.timers) == 0 {
+			w.take()
+			if w.group == nil && len(w.timers) == 0 {
 				return
 			}
 			w.advance(time.Second)

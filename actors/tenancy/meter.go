@@ -69,10 +69,12 @@ func (m *Meter) TakeRequest(p *policy.Policy, exempt bool, now time.Time) (wait 
 	defer m.mu.Unlock()
 	if limit := RequestsPerMinute.Of(p); limit > 0 && !exempt {
 		if limit != m.rateLimit || m.fullAt.Before(now) { // An upgrade takes effect immediately.
-			m.rateLimit, m.fullAt = limit, now
+			m.rateLimit = limit
+			m.fullAt = now
 		}
 		next := m.fullAt.Add(time.Minute / time.Duration(limit))
-		if wait = next.Sub(now) - time.Minute; wait > 0 {
+		wait = next.Sub(now) - time.Minute
+		if wait > 0 {
 			m.pending.Rejected++
 			return wait
 		}
@@ -116,7 +118,8 @@ func (m *Meter) AddConnections(delta int) {
 func (m *Meter) Drain() (c Counts, connections int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c, m.pending = m.pending, Counts{PeakConnections: m.connections}
+	c = m.pending
+	m.pending = Counts{PeakConnections: m.connections}
 	if c == (Counts{}) {
 		m.otherConnections = 0 // No Sync follows, so it would go stale.
 	}
@@ -127,7 +130,8 @@ func (m *Meter) Drain() (c Counts, connections int64) {
 func (m *Meter) Sync(day time.Time, messages, otherConnections int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.otherConnections = otherConnections; dayOf(day) >= m.day {
+	m.otherConnections = otherConnections
+	if dayOf(day) >= m.day {
 		m.advanceDay(day)
 		m.messages = max(m.messages, messages+m.pending.Messages)
 	}
@@ -146,6 +150,8 @@ func (m *Meter) advanceMinute(now time.Time) {
 	case minute == m.minute+1:
 		m.minute, m.thisMinute, m.lastMinute = minute, 0, m.thisMinute
 	case minute > m.minute:
-		m.minute, m.thisMinute, m.lastMinute = minute, 0, 0
+		m.minute = minute
+		m.thisMinute = 0
+		m.lastMinute = 0
 	}
 }

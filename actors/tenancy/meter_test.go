@@ -17,19 +17,23 @@ func withQuota(key policy.Int, limit int) *policy.Policy {
 
 func TestMeter_LimitsMessagesPerDay(t *testing.T) {
 	var m Meter
-	p, tomorrow := withQuota(MessagesPerDay, 10), noon.Add(12*time.Hour)
+	p := withQuota(MessagesPerDay, 10)
+	tomorrow := noon.Add(12 * time.Hour)
 	m.Add(Counts{Messages: 4}, noon)
-	if m.Sync(noon, 5, 0); !m.AllowsMessage(p, noon) {
+	m.Sync(noon, 5, 0)
+	if !m.AllowsMessage(p, noon) {
 		t.Error("the 10th message was rejected")
 	}
-	if m.Sync(noon, 6, 0); m.AllowsMessage(p, noon) {
+	m.Sync(noon, 6, 0)
+	if m.AllowsMessage(p, noon) {
 		t.Error("the 11th message was allowed")
 	}
 	if !m.AllowsMessage(p, tomorrow) {
 		t.Error("the quota was not reset at midnight")
 	}
 	m.Add(Counts{Messages: 10}, tomorrow)
-	if m.Sync(noon, 6, 0); m.AllowsMessage(p, tomorrow) {
+	m.Sync(noon, 6, 0)
+	if m.AllowsMessage(p, tomorrow) {
 		t.Error("yesterday's total reset today's quota")
 	}
 }

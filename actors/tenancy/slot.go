@@ -35,7 +35,8 @@ func (s *Slot[T]) Of(t *Tenant) *T {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.version < t.version {
-		c.value, c.version = s.build(t, c.value), t.version
+		c.value = s.build(t, c.value)
+		c.version = t.version
 	}
 	return c.value
 }
@@ -73,7 +74,8 @@ func (s *Summary[T]) Get(r *Registry, now time.Time, compute func([]*Tenant) T) 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !now.Before(s.until) {
-		s.value, s.until = compute(all), now.Add(time.Duration(len(all))*summaryTTLPerTenant)
+		s.value = compute(all)
+		s.until = now.Add(time.Duration(len(all)) * summaryTTLPerTenant)
 	}
 	return s.value
 }

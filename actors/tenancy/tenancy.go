@@ -208,13 +208,19 @@ func (s *snapshot) remove(number entity.Tenant) *Tenant {
 // inherit gives t the state of its previous version, which is nil for a new tenant. r.mu must be held.
 func (r *Registry) inherit(t, old *Tenant) {
 	if old != nil {
-		t.label, t.slots, t.meter, t.policyChanges = old.label, old.slots, old.meter, old.policyChanges
+		t.label = old.label
+		t.slots = old.slots
+		t.meter = old.meter
+		t.policyChanges = old.policyChanges
 		if t.Policy != old.Policy {
 			t.policyChanges++
 		}
 		return
 	}
-	t.label, t.slots, t.meter, t.policyChanges = OtherLabel, new(sync.Map), new(Meter), 0
+	t.label = OtherLabel
+	t.slots = new(sync.Map)
+	t.meter = new(Meter)
+	t.policyChanges = 0
 	if !t.Stored && r.labels < MaxLabels {
 		t.label = t.Name
 		r.labels++

@@ -59,7 +59,8 @@ func TestSlot_RebuildsOnlyChangedTenants(t *testing.T) {
 func TestSummary_CachesOnlyForManyTenants(t *testing.T) {
 	var r Registry
 	var s Summary[int]
-	now, count := time.Now(), func(all []*Tenant) int { return len(all) }
+	now := time.Now()
+	count := func(all []*Tenant) int { return len(all) }
 	for n := 1; n <= maxUncached+2; n++ {
 		r.Update([]*Tenant{{Name: fmt.Sprint("t", n), Number: entity.Tenant(n)}}, nil)
 		if got, want := s.Get(&r, now, count), min(n, maxUncached+1); got != want {

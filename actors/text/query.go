@@ -93,7 +93,8 @@ func (p *Query) add(text string, m *MatchOptions) {
 				w.Term = withoutArticle(w.Term)
 				chars = utf8.RuneCount(w.Term)
 			}
-			w.prefix, w.fuzzy = m.Prefix || chars >= minPrefixChars, m.Fuzzy && chars >= minFuzzyChars && !bytes.ContainsAny(w.Term, "0123456789")
+			w.prefix = m.Prefix || chars >= minPrefixChars
+			w.fuzzy = m.Fuzzy && chars >= minFuzzyChars && !bytes.ContainsAny(w.Term, "0123456789")
 			if !m.Prefix && (chars >= minPrefixChars || isShortVerb(w.Term)) {
 				w.stem = stemOf(w.Term)
 				w.root = rootOf(w.stem)
@@ -195,10 +196,12 @@ func oneTypoApart(a, b []byte) bool {
 		ra, sizeA := utf8.DecodeRune(a)
 		rb, sizeB := utf8.DecodeRune(b)
 		if ra == rb && sizeA > 0 {
-			a, b = a[sizeA:], b[sizeB:]
+			a = a[sizeA:]
+			b = b[sizeB:]
 			continue
 		}
-		restA, restB := a[sizeA:], b[sizeB:]
+		restA := a[sizeA:]
+		restB := b[sizeB:]
 		swapped := bytes.HasPrefix(restA, b[:sizeB]) && bytes.HasPrefix(restB, a[:sizeA]) && bytes.Equal(restA[sizeB:], restB[sizeA:])
 		return !first && (swapped || bytes.Equal(restA, restB) || bytes.Equal(restA, b) || bytes.Equal(a, restB))
 	}

@@ -35,7 +35,8 @@ func (s *StemCache) has(term []byte, stem string) bool {
 	}
 	own, ok := s.known[string(term)]
 	if !ok && (s.limit == 0 || len(s.known) < s.limit) {
-		if own = stemOf(term); s.known == nil {
+		own = stemOf(term)
+		if s.known == nil {
 			s.known = map[string]string{}
 		}
 		s.known[string(term)] = own
@@ -58,7 +59,8 @@ func stemOf(term []byte) string {
 	case 'а' <= first && first <= 'я':
 		russian.Stem(env)
 	case isArabic(first):
-		if arabic.Stem(env); !strings.HasPrefix(string(term), env.Current()) {
+		arabic.Stem(env)
+		if !strings.HasPrefix(string(term), env.Current()) {
 			return "" // Lookups use the first letter, so the stem must be a prefix of the term.
 		}
 	default:

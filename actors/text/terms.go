@@ -60,15 +60,20 @@ func (ts *Terms) At(i int) []byte { return ts.bytes[ts.all[i].begin:ts.all[i].en
 
 // Split tokenizes text, replacing the previous contents of ts.
 func (ts *Terms) Split(text string) {
-	ts.bytes, ts.all, ts.breaks = ts.bytes[:0], ts.all[:0], ts.breaks[:0]
+	ts.bytes = ts.bytes[:0]
+	ts.all = ts.all[:0]
+	ts.breaks = ts.breaks[:0]
 	last := separator
 	for i := 0; i < len(text); {
-		r, size := rune(text[i]), 1
+		r := rune(text[i])
+		size := 1
 		if r >= utf8.RuneSelf {
 			r, size = ts.compose(text[i:])
 		}
-		class, at := classOf(r), Span{i, i + size}
-		switch i += size; {
+		class := classOf(r)
+		at := Span{i, i + size}
+		i += size
+		switch {
 		case class == ignorable && last != separator, class == alphanumeric && last == alphanumeric:
 			if r == nonJoiner && last == alphanumeric {
 				ts.breaks = append(ts.breaks, wordBreak{len(ts.all) - 1, len(ts.bytes)})
@@ -100,7 +105,8 @@ func (ts *Terms) Split(text string) {
 func (ts *Terms) SplitAndJoin(text string) {
 	ts.Split(text)
 	for i := 1; i < ts.plain; i++ {
-		a, b := &ts.all[i-1], &ts.all[i]
+		a := &ts.all[i-1]
+		b := &ts.all[i]
 		if gap := text[a.To:b.From]; gap != "-" && gap != "\u2010" && gap != "\u2011" || a.unspaced || b.unspaced {
 			continue
 		}
@@ -112,7 +118,8 @@ func (ts *Terms) SplitAndJoin(text string) {
 	for i, b := range ts.breaks {
 		t := ts.all[b.term]
 		ts.addAlternative(t, max(begin, t.begin), b.at)
-		if begin = b.at; i+1 == len(ts.breaks) || ts.breaks[i+1].term != b.term {
+		begin = b.at
+		if i+1 == len(ts.breaks) || ts.breaks[i+1].term != b.term {
 			ts.addAlternative(t, b.at, t.end)
 		}
 	}
@@ -140,7 +147,8 @@ func (ts *Terms) compose(text string) (r rune, size int) {
 		if whole == 0 {
 			return r, size
 		}
-		r, size = whole, size+more
+		r = whole
+		size = size + more
 	}
 }
 
@@ -184,20 +192,23 @@ func (ts *Terms) extend(r rune, class charClass, at Span) {
 	if class != ignorable && len(ts.bytes)-t.begin < maxTermBytes {
 		ts.fold(r, class)
 	}
-	t.end, t.To = len(ts.bytes), at.To
+	t.end = len(ts.bytes)
+	t.To = at.To
 }
 
 // extendByASCII is a fast path that appends the ASCII letters and digits starting at text[i] to the last
 // term. It returns the offset of the first unconsumed byte.
 func (ts *Terms) extendByASCII(text string, i int) int {
-	t, from := &ts.all[len(ts.all)-1], i
+	t := &ts.all[len(ts.all)-1]
+	from := i
 	for ; i < len(text) && isASCIILetter(text[i]); i++ {
 		if len(ts.bytes)-t.begin < maxTermBytes {
 			ts.bytes = append(ts.bytes, text[i]|0x20) // Lowercases letters and leaves digits unchanged.
 		}
 	}
 	if i > from {
-		t.end, t.To = len(ts.bytes), i
+		t.end = len(ts.bytes)
+		t.To = i
 	}
 	return i
 }

@@ -68,7 +68,9 @@ type Traits struct{ IsQuestion, MentionsTime bool }
 // Add records the words of text and returns its traits.
 func (t *Topics) Add(text string) (g Traits) {
 	if t.byTerm == nil {
-		t.byTerm, t.byStem, t.timely = map[string]*topic{}, map[string]*topic{}, map[string]bool{}
+		t.byTerm = map[string]*topic{}
+		t.byStem = map[string]*topic{}
+		t.timely = map[string]bool{}
 		for word := range strings.FieldsSeq(commonWords + timeWords) {
 			t.byTerm[word] = nil
 		}
@@ -101,7 +103,8 @@ func (t *Topics) topicOf(i int, written string) *topic {
 	if found, known := t.byTerm[string(t.terms.At(i))]; known || len(t.byTerm) >= maxTopicTerms {
 		return found
 	}
-	term, unspaced := string(t.terms.At(i)), t.terms.Unspaced(i)
+	term := string(t.terms.At(i))
+	unspaced := t.terms.Unspaced(i)
 	t.byTerm[term] = nil
 	switch chars := utf8.RuneCountInString(term); {
 	case len(written) > 2*maxTermBytes, unspaced && (chars < 2 || strings.ContainsAny(term, commonHan)):

@@ -35,13 +35,19 @@ func RecordAudit(tx *entity.Tx, entry *pb.AuditEntry) {
 	entry.At = tx.Now().UnixMilli()
 	switch by := tx.Caller(); {
 	case by.Key() != "":
-		entry.ActorType, entry.ActorName, entry.Role = pb.AuditEntry_SERVER_KEY, by.Key(), 0
+		entry.ActorType = pb.AuditEntry_SERVER_KEY
+		entry.ActorName = by.Key()
+		entry.Role = 0
 	case by.User != "":
-		entry.ActorType, entry.Actor = pb.AuditEntry_USER, by.Number
+		entry.ActorType = pb.AuditEntry_USER
+		entry.Actor = by.Number
 	case strings.HasPrefix(by.Device, operatorDevice):
-		entry.ActorType, entry.ActorName, entry.Role = pb.AuditEntry_OPERATOR, strings.TrimPrefix(by.Device, operatorDevice), 0
+		entry.ActorType = pb.AuditEntry_OPERATOR
+		entry.ActorName = strings.TrimPrefix(by.Device, operatorDevice)
+		entry.Role = 0
 	default:
-		entry.ActorType, entry.Role = pb.AuditEntry_SYSTEM, 0
+		entry.ActorType = pb.AuditEntry_SYSTEM
+		entry.Role = 0
 	}
 	log := AuditLog(tx.Self().Tenant)
 	tx.Tell(log, &pb.AppendAuditRequest{Log: log.ID, Entry: entry})

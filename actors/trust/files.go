@@ -22,7 +22,8 @@ func RequestFile(tx *entity.Tx, caseID uint64, ref string) {
 func retainFiles(tx *entity.Tx, c *pb.Case, entry *pb.CaseEntry) {
 	for _, key := range fileKeys(tx, entry) {
 		file := Files.Edit(tx, key)
-		switch file.Entries++; {
+		file.Entries++
+		switch {
 		case file.Entries > 1:
 		case c.ParentId != 0:
 			tx.Tell(entity.Case(tx.Self().Tenant, c.ParentId), &pb.ShareEvidenceFileRequest{CaseId: tx.Self().ID, Ref: key.Ref})

@@ -8,10 +8,12 @@ import (
 
 // MessageSubject identifies the message at seq, and the tribe or page that it belongs to, if any.
 func MessageSubject(v entity.Viewer, seq uint64) (subject *pb.CaseSubject, parent uint64) {
-	subject, parent = &pb.CaseSubject{Type: pb.CaseSubject_MESSAGE, ConversationId: v.Self().ID, Seq: seq}, conversation.Of(v).GetParentId()
+	subject = &pb.CaseSubject{Type: pb.CaseSubject_MESSAGE, ConversationId: v.Self().ID, Seq: seq}
+	parent = conversation.Of(v).GetParentId()
 	switch {
 	case conversation.HasPosts(v):
-		subject.Type, parent = pb.CaseSubject_POST, v.Self().ID
+		subject.Type = pb.CaseSubject_POST
+		parent = v.Self().ID
 	case conversation.IsThread(v):
 		subject.Type = pb.CaseSubject_COMMENT
 	}

@@ -37,7 +37,10 @@ func staffRow(v entity.Viewer, c *pb.Case) *pb.QueuedCase {
 		return nil
 	}
 	row := queueRow(v, c)
-	row.Queue, row.Alert, row.ClaimedUntil, row.NeedsApproval = c.Queue, c.Alert, c.ClaimedUntil, c.Proposal != nil
+	row.Queue = c.Queue
+	row.Alert = c.Alert
+	row.ClaimedUntil = c.ClaimedUntil
+	row.NeedsApproval = c.Proposal != nil
 	return row
 }
 

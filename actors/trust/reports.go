@@ -17,7 +17,8 @@ func RouteReport(tx *entity.Tx, req *pb.FileReportRequest) {
 	req = req.CloneVT()
 	moderators := slices.DeleteFunc(TribeModerators(tx), func(m *pb.Member) bool { return m.UserId == req.About })
 	if reported, _ := conversation.Member(tx, req.About); len(moderators) == 0 || reported == nil && req.Subject.Type == pb.CaseSubject_USER {
-		req.TribeId, req.Report.StaffOnly = 0, true
+		req.TribeId = 0
+		req.Report.StaffOnly = true
 	} else {
 		req.TribeId = tx.Self().ID
 		req.ForStaff = req.ForStaff || req.About == conversation.Owner(tx) || req.Report.Reason == pb.Case_FALSE_AGE
@@ -70,7 +71,8 @@ func RequireTribeModerator(v entity.Viewer) error {
 // AlbumItemReport returns a report about an album item, with the image or video and its caption as evidence.
 // The caller must set its Report field.
 func AlbumItemReport(v entity.Viewer, key pb.AlbumEntryKey, item *pb.AlbumEntry) *pb.FileReportRequest {
-	content, uploader := conversation.ContentOf(item.Item.CloneVT()), conversation.Name(v, item.By)
+	content := conversation.ContentOf(item.Item.CloneVT())
+	uploader := conversation.Name(v, item.By)
 	if video := content.GetVideo(); video != nil {
 		video.Caption = item.Caption
 	} else {

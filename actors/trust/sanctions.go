@@ -24,12 +24,15 @@ func Impose(tx *entity.Tx, c *pb.Case, s *pb.Sanction) {
 	if c.About == "" || c.AboutErased {
 		return
 	}
-	s.CaseId, s.Subject, s.Rule = c.Id, c.Subject.GetType(), cmp.Or(s.Rule, c.Reason)
+	s.CaseId = c.Id
+	s.Subject = c.Subject.GetType()
+	s.Rule = cmp.Or(s.Rule, c.Reason)
 	if s.Kind == pb.Sanction_DELISTED {
 		s.ConversationId = c.Subject.ConversationId
 	}
 	if !s.Automated {
-		s.Reviewer, s.TribeId = AboutHash(tx, Actor(tx)), decidingTribe(tx, c)
+		s.Reviewer = AboutHash(tx, Actor(tx))
+		s.TribeId = decidingTribe(tx, c)
 	}
 	if s.TribeId != 0 && tx.Caller().Limited { // The author may be a stranger to this moderator.
 		s.Statement = ""
@@ -48,10 +51,13 @@ func decidingTribe(tx *entity.Tx, c *pb.Case) uint64 {
 // AddSanction starts a sanction, and sets its ID, time and state. s must not be modified afterward.
 func AddSanction(tx *entity.Tx, s *pb.Sanction) {
 	pruneSanctions(tx, s.TribeId != 0)
-	s.At, s.State = tx.Now().UnixMilli(), pb.Sanction_ACTIVE
+	s.At = tx.Now().UnixMilli()
+	s.State = pb.Sanction_ACTIVE
 	s.Id = DeriveCase(tx, fmt.Sprintln("sanction", tx.Self().ID, tx.Head().Seq, s.At)).ID
 	if s.Kind == pb.Sanction_REMOVED {
-		s.State, s.EndedAt, s.ContentRemoved = pb.Sanction_ENDED, s.At, true
+		s.State = pb.Sanction_ENDED
+		s.EndedAt = s.At
+		s.ContentRemoved = true
 	}
 	if s.Until != 0 {
 		scheduleExpiry(tx, s)
@@ -67,7 +73,8 @@ func LiftSanctions(tx *entity.Tx, match func(*pb.Sanction) bool) {
 			continue
 		}
 		s = s.CloneVT()
-		s.State, s.EndedAt = pb.Sanction_LIFTED, cmp.Or(s.EndedAt, tx.Now().UnixMilli())
+		s.State = pb.Sanction_LIFTED
+		s.EndedAt = cmp.Or(s.EndedAt, tx.Now().UnixMilli())
 		if s.Kind == pb.Sanction_DELISTED {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, s.ConversationId), &pb.SetDelistedRequest{CaseId: s.CaseId})
 		}
@@ -87,7 +94,8 @@ func ExpireSanction(tx *entity.Tx, id uint64) {
 	case s.Until > tx.Now().UnixMilli():
 		scheduleExpiry(tx, s)
 	default:
-		s.State, s.EndedAt = pb.Sanction_ENDED, s.Until
+		s.State = pb.Sanction_ENDED
+		s.EndedAt = s.Until
 		putSanction(tx, s)
 	}
 }
@@ -136,7 +144,8 @@ func pruneSanctions(tx *entity.Tx, byTribe bool) {
 		if s.State == pb.Sanction_ACTIVE || (s.TribeId != 0) != byTribe {
 			continue
 		}
-		if ended++; ended >= maxEndedSanctions {
+		ended++
+		if ended >= maxEndedSanctions {
 			Sanctions.Delete(tx, pb.SanctionKey{Id: s.Id})
 		}
 	}
@@ -148,7 +157,8 @@ func scheduleExpiry(tx *entity.Tx, s *pb.Sanction) {
 
 func forEvent(s *pb.Sanction) *pb.Sanction {
 	s = s.CloneVT()
-	s.Statement, s.Reviewer = "", 0
+	s.Statement = ""
+	s.Reviewer = 0
 	return s
 }
 

@@ -52,7 +52,9 @@ func IsSevere(reason pb.Case_Reason) bool {
 
 // Open initializes a new case, whose kind and queue or tribe must be set. It keeps a preset deadline.
 func Open(tx *entity.Tx, c *pb.Case) {
-	c.Id, c.State, c.OpenedAt = tx.Self().ID, pb.Case_OPEN, tx.Now().UnixMilli()
+	c.Id = tx.Self().ID
+	c.State = pb.Case_OPEN
+	c.OpenedAt = tx.Now().UnixMilli()
 	if c.DueAt == 0 {
 		c.DueAt = Deadline(tx, c, tx.Now())
 	}
@@ -62,8 +64,12 @@ func Open(tx *entity.Tx, c *pb.Case) {
 
 // Close closes a case. Later Steps notify its parties and delete the data that it no longer needs.
 func Close(tx *entity.Tx, c *pb.Case) {
-	c.State, c.ClosedAt, c.Proposal = pb.Case_CLOSED, tx.Now().UnixMilli(), nil
-	c.Assignee, c.ClaimedUntil, c.FirstReviewer = "", 0, ""
+	c.State = pb.Case_CLOSED
+	c.ClosedAt = tx.Now().UnixMilli()
+	c.Proposal = nil
+	c.Assignee = ""
+	c.ClaimedUntil = 0
+	c.FirstReviewer = ""
 	tx.Continue(&pb.FinishCaseRequest{})
 }
 
@@ -84,7 +90,8 @@ func Save(tx *entity.Tx, c *pb.Case) {
 func AddEntry(tx *entity.Tx, c *pb.Case, entry *pb.CaseEntry) {
 	c.LastSeq++
 	entry = entry.CloneVT()
-	entry.Seq, entry.At = c.LastSeq, tx.Now().UnixMilli()
+	entry.Seq = c.LastSeq
+	entry.At = tx.Now().UnixMilli()
 	Entries.Put(tx, pb.CaseEntryKey{Seq: entry.Seq}, entry)
 	AddUser(tx, entry.Author)
 	retainFiles(tx, c, entry)

@@ -80,7 +80,10 @@ func PartyView(c *pb.Case) *pb.Case {
 		shown.Outcome = c.Outcome
 	}
 	if c.Kind != pb.Case_REPORT {
-		shown.OpenedAt, shown.DueAt, shown.Extended, shown.ClosedAt = c.OpenedAt, c.DueAt, c.Extended, c.ClosedAt
+		shown.OpenedAt = c.OpenedAt
+		shown.DueAt = c.DueAt
+		shown.Extended = c.Extended
+		shown.ClosedAt = c.ClosedAt
 	} else if shown.Outcome > pb.CaseDecision_SANCTION {
 		shown.Outcome = pb.CaseDecision_SANCTION
 	}

@@ -37,7 +37,8 @@ func Cards(v *entity.View, who []CardQuery) []entity.Answer[*pb.PersonItem] {
 	resolveAcquaintance(v, who, asks)
 	cards := make([]entity.Answer[*pb.PersonItem], len(who))
 	for i, a := range entity.AskAll[*pb.CardResponse](v, asks) {
-		if cards[i].Err = a.Err; a.Reply.GetPerson() != nil {
+		cards[i].Err = a.Err
+		if a.Reply.GetPerson() != nil {
 			cards[i].Reply = addViewerFields(v, a.Reply.Person, asks[i])
 		} else if a.Err == nil {
 			cards[i].Reply = &pb.PersonItem{UserId: who[i].UserID, Gone: true}
@@ -55,7 +56,8 @@ func resolveAcquaintance(v *entity.View, who []CardQuery, asks []*pb.CardRequest
 		}
 		at := slices.IndexFunc(groups, func(g *pb.AcquaintedRequest) bool { return g.ConversationId == w.Via })
 		if at < 0 {
-			at, groups = len(groups), append(groups, &pb.AcquaintedRequest{ConversationId: w.Via})
+			at = len(groups)
+			groups = append(groups, &pb.AcquaintedRequest{ConversationId: w.Via})
 		}
 		groups[at].UserIds = append(groups[at].UserIds, w.UserID)
 	}
@@ -74,7 +76,8 @@ func resolveAcquaintance(v *entity.View, who []CardQuery, asks []*pb.CardRequest
 func addViewerFields(v *entity.View, card *pb.PersonItem, known *pb.CardRequest) *pb.PersonItem {
 	other := Requester{Caller: v.Person(card.UserId), Acquainted: known.Acquainted || known.Direct}
 	card = card.CloneVT()
-	card.Friend, card.Blocked = IsFriend(v, other.Caller), HasBlocked(v, other.Caller)
+	card.Friend = IsFriend(v, other.Caller)
+	card.Blocked = HasBlocked(v, other.Caller)
 	if card.Blocked { // A blocked user could send messages through their bio. The name is kept to identify them.
 		card.Bio = ""
 	}

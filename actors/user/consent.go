@@ -55,7 +55,8 @@ func RecordConsent(tx *entity.Tx, purpose string, version uint32, given bool) er
 	if last == nil {
 		key = pb.ConsentKey{Purpose: purpose, Room: maxConsentEntries + 1}
 	}
-	if key.Room--; given && key.Room < 2 {
+	key.Room--
+	if given && key.Room < 2 {
 		return errConsentChangedTooOften
 	}
 	entry := &pb.Consent{Given: given, Version: version, At: tx.Now().UnixMilli()}

@@ -75,7 +75,8 @@ func HiddenMinors(v entity.Viewer, userIDs []string) map[string]bool {
 	for _, id := range userIDs {
 		each = append(each, &pb.PersonStatusRequest{UserId: id})
 	}
-	answers, hidden := entity.AskAll[*pb.PersonStatusResponse](v, each), map[string]bool{}
+	answers := entity.AskAll[*pb.PersonStatusResponse](v, each)
+	hidden := map[string]bool{}
 	for i, one := range answers[1:] {
 		if one.Err != nil || HiddenAsMinor(one.Reply, answers[0].Reply.GetMinor()) {
 			hidden[userIDs[i]] = true

@@ -182,7 +182,8 @@ func audienceOf(v entity.Viewer, act pb.PrivacyAction, rule *pb.PrivacyRule) (pb
 	if usesAvatarRule(act, rule) {
 		act, rule = pb.PrivacyAction_SEE_PROFILE, ruleFor(v, pb.PrivacyAction_SEE_PROFILE)
 	}
-	audience, chosen := rule.GetAudience(), rule.GetAudience() != pb.Audience_AUDIENCE_UNSPECIFIED
+	audience := rule.GetAudience()
+	chosen := rule.GetAudience() != pb.Audience_AUDIENCE_UNSPECIFIED
 	if !chosen {
 		audience = defaultAudience(v, act)
 	}

@@ -38,7 +38,8 @@ func grantsPrivilege(v entity.Viewer, other uint64) bool {
 func EditRelation(tx *entity.Tx, other uint64, change func(*pb.DataLocation)) {
 	key := dataLocationKey(refByNumber(tx, other))
 	tie := DataLocations.Edit(tx, key)
-	switch change(tie); {
+	change(tie)
+	switch {
 	case tie.GrantsPrivilege || tie.HasPrivilege:
 		DataLocations.Put(tx, key, tie)
 	case DataLocations.Has(tx, key):

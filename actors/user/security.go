@@ -45,11 +45,13 @@ var SecurityLogTTL = policy.NewDuration("security_log_ttl", 180*day, policy.Sett
 // current time.
 func LogSecurityEvent(tx *entity.Tx, e *pb.SecurityEntry) {
 	now := e.At == 0
-	e.At, e.ServerKey = cmp.Or(e.At, tx.Now().UnixMilli()), tx.Caller().Key()
+	e.At = cmp.Or(e.At, tx.Now().UnixMilli())
+	e.ServerKey = tx.Caller().Key()
 	key := pb.SecurityEntryKey{Hour: entity.Hour(time.UnixMilli(e.At)), Number: uint64(e.At)}
 	if now { // Preserve the order of entries within a millisecond.
 		for earlier, same := range SecurityLog.ScanRange(tx, key, pb.SecurityEntryKey{Hour: key.Hour, Number: key.Number + 1}) {
-			if key.Small = earlier.Small + 1; proto.Equal(same, e) {
+			key.Small = earlier.Small + 1
+			if proto.Equal(same, e) {
 				return
 			}
 		}

@@ -23,7 +23,8 @@ func TestCompare_RunsWithoutPeers(t *testing.T) {
 		t.Fatalf("%v %v; run make build first", err, missing)
 	}
 	t.Setenv("PATH", t.TempDir())
-	name, out := filepath.Join(t.TempDir(), "result"), &bytes.Buffer{}
+	name := filepath.Join(t.TempDir(), "result")
+	out := &bytes.Buffer{}
 	args := strings.Fields("--rounds 1 --loads steady,direct-8,group,idle --warmup 0s --pause 0s --users 4 --members 4 --senders 2 --connections 6")
 	// A busy machine may deliver nothing in a short round.
 	for _, duration := range []string{"300ms", "3s", "30s"} {

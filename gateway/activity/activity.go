@@ -48,7 +48,9 @@ func (r *Recorder) Record(caller entity.Caller) {
 	if r == nil || caller.User == "" || caller.Key() != "" {
 		return
 	}
-	key, now, due := device{caller.Ref(), caller.Device}, r.Now(), false
+	key := device{caller.Ref(), caller.Device}
+	now := r.Now()
+	due := false
 	r.reported.Update(key, func(last Mark) Mark {
 		due = last.expired(now)
 		if due {

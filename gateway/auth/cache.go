@@ -110,7 +110,8 @@ func (c *Cache) remember(t cacheEntry) {
 	}
 	i := int32(len(c.entries))
 	if n := len(c.free); n > 0 {
-		i, c.free = c.free[n-1], c.free[:n-1]
+		i = c.free[n-1]
+		c.free = c.free[:n-1]
 		c.entries[i] = t
 	} else {
 		c.entries = append(c.entries, t)

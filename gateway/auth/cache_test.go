@@ -148,7 +148,8 @@ func TestCache_LimitsInvalidTokensPerNetworkAndTenant(t *testing.T) {
 	fx := newFixture(t)
 	fx.verifier.steady = func() time.Time { return start }
 	c := NewCache(fx.verifier, DefaultCacheSize)
-	attacker, sameSite := netip.MustParseAddr("2001:db8:0:1::1"), netip.MustParseAddr("2001:db8:0:2::1")
+	attacker := netip.MustParseAddr("2001:db8:0:1::1")
+	sameSite := netip.MustParseAddr("2001:db8:0:2::1")
 	for i := range 2 * failureRate.Burst { // Valid tokens cost nothing.
 		if _, _, err := c.Verify(sign(t, jwt.SigningMethodHS256, fx.secret, claims("sub", fmt.Sprint("user", i))), attacker); err != nil {
 			t.Fatal(err)

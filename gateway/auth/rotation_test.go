@@ -24,8 +24,11 @@ func (fx *fixture) alphaWith(keys ...int) Tenant {
 func TestRetire_RevokesRemovedKeys(t *testing.T) {
 	fx := newFixture(t)
 	c := NewCache(fx.verifier, 8)
-	whole, less, least := fx.alphaWith(0, 1, 2), fx.alphaWith(0, 2), fx.alphaWith(2)
-	own, rotated := fx.good(t), sign(t, jwt.SigningMethodEdDSA, fx.named, claims(), "kid", "rotated")
+	whole := fx.alphaWith(0, 1, 2)
+	less := fx.alphaWith(0, 2)
+	least := fx.alphaWith(2)
+	own := fx.good(t)
+	rotated := sign(t, jwt.SigningMethodEdDSA, fx.named, claims(), "kid", "rotated")
 	unseen := sign(t, jwt.SigningMethodEdDSA, fx.named, claims("sub", "bob"), "kid", "rotated")
 	verify := func(token string) *KeyStatus {
 		t.Helper()
@@ -80,7 +83,8 @@ func TestRetire_RevokesRemovedKeys(t *testing.T) {
 }
 
 func TestSecretOwners_RejectsOnlySharedSecrets(t *testing.T) {
-	fx, owners := newFixture(t), SecretOwners{}
+	fx := newFixture(t)
+	owners := SecretOwners{}
 	for range 2 {
 		must(t, owners.Claim("alpha", fx.alphaWith(0, 2).Keys))
 	}

@@ -54,7 +54,9 @@ type Lease struct {
 
 // Describe copies the token's claims into the request that registers the device.
 func (l Lease) Describe(req *pb.ConnectDeviceRequest) {
-	req.IssuedAt, req.BirthDate, req.PhoneNumber = l.Issued, l.Born, l.Phone
+	req.IssuedAt = l.Issued
+	req.BirthDate = l.Born
+	req.PhoneNumber = l.Phone
 	req.OwnToken = l.KeyStatus != nil && l.KeyStatus.own
 }
 

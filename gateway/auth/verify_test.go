@@ -110,7 +110,8 @@ func claims(changes ...any) jwt.MapClaims {
 	}
 	for i := 0; i < len(changes); i += 2 {
 		name := changes[i].(string)
-		if c[name] = changes[i+1]; c[name] == nil {
+		c[name] = changes[i+1]
+		if c[name] == nil {
 			delete(c, name)
 		}
 	}
@@ -298,7 +299,8 @@ func badTokens(t testing.TB, fx *fixture) map[string]string {
 		must(t, err)
 		return string(b)
 	}
-	good, ok := fx.good(t), body(claims())
+	good := fx.good(t)
+	ok := body(claims())
 	parts := strings.Split(good, ".")
 	other := sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims("sub", "bob"))
 	const head = `{"alg":"EdDSA","typ":"JWT"}`

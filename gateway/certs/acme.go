@@ -41,7 +41,8 @@ func newACMEManager(c Config, deps Deps) (*acmeManager, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, logger := &acmeManager{domains: c.Domains, log: deps.Log}, errorLogger(deps.Log)
+	m := &acmeManager{domains: c.Domains, log: deps.Log}
+	logger := errorLogger(deps.Log)
 	m.cache = certmagic.NewCache(certmagic.CacheOptions{
 		GetConfigForCert:   func(certmagic.Certificate) (*certmagic.Config, error) { return m.magic, nil },
 		RenewCheckInterval: deps.RenewCheckInterval, Logger: logger,

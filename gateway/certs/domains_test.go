@@ -30,7 +30,8 @@ func TestDomains_ReachableBeforeFirstCertificate(t *testing.T) {
 	go s.Run(t.Context())
 	text := ""
 	for end := time.Now().Add(20 * time.Second); strings.Count(text, "trusts its certificate") < 2; time.Sleep(time.Millisecond) {
-		if text += log.take(); time.Now().After(end) {
+		text += log.take()
+		if time.Now().After(end) {
 			t.Fatalf("the log does not say for both domains what to do, but\n%s", text)
 		}
 	}
@@ -38,8 +39,10 @@ func TestDomains_ReachableBeforeFirstCertificate(t *testing.T) {
 
 // A stored certificate is used from the start, unless it is for another domain or unreadable.
 func TestDomains_ReuseCertificateAfterRestart(t *testing.T) {
-	dir, log := t.TempDir(), &logBuffer{}
-	store, keys := &certmagic.FileStorage{Path: dir}, certmagic.StorageKeys
+	dir := t.TempDir()
+	log := &logBuffer{}
+	store := &certmagic.FileStorage{Path: dir}
+	keys := certmagic.StorageKeys
 	issuer := (&certmagic.ACMEIssuer{CA: nowhere}).IssuerKey()
 	for domain, p := range map[string]pair{"a.example": goodPair(t, "a.example"), "b.example": goodPair(t, "elsewhere.example"), "c.example": {}} {
 		must(t, store.Store(t.Context(), keys.SiteCert(issuer, domain), p.cert))

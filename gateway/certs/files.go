@@ -36,7 +36,8 @@ func (s *Source) readFiles() error {
 // replaceFiles reads the files again and starts using the certificate if it is valid.
 // The caller holds mu.
 func (s *Source) replaceFiles() {
-	if s.fileError = s.readFiles(); s.fileError == nil {
+	s.fileError = s.readFiles()
+	if s.fileError == nil {
 		s.deps.Log.Info("certificate reloaded", "expires", s.current.Load().first().Leaf.NotAfter)
 		return
 	}

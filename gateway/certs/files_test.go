@@ -18,7 +18,8 @@ import (
 // the log says why.
 func TestFiles_ReloadOnChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		files, log := newFiles(t), &logBuffer{}
+		files := newFiles(t)
+		log := &logBuffer{}
 		goodPair(t, "first.example").write(t, files)
 		s, err := certs.New(files, certs.Deps{Log: log.logger()})
 		must(t, err)
@@ -51,7 +52,8 @@ func TestFiles_ReloadOnChange(t *testing.T) {
 		} {
 			c.pair.write(t, files)
 			look()
-			got, text := servedName(t, s, ""), log.take()
+			got := servedName(t, s, "")
+			text := log.take()
 			if got != "first.example" || strings.Count(text, "\n") != 1 || !strings.Contains(text, "keeping the previous certificate") || !strings.Contains(text, c.want) {
 				t.Errorf("%s: %s is shown, and the log says\n%swant one line with %q", c.name, got, text, c.want)
 			}
@@ -73,7 +75,8 @@ func TestFiles_ReloadOnChange(t *testing.T) {
 // file is logged.
 func TestFiles_IgnorePartialWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		files, log := newFiles(t), &logBuffer{}
+		files := newFiles(t)
+		log := &logBuffer{}
 		goodPair(t, "first.example").write(t, files)
 		s, err := certs.New(files, certs.Deps{Log: log.logger()})
 		must(t, err)
@@ -95,7 +98,9 @@ func TestFiles_IgnorePartialWrites(t *testing.T) {
 
 // After a restart with an expired certificate the server still runs, as it did before.
 func TestFiles_UseExpiredAsLastResort(t *testing.T) {
-	files, log, metrics := newFiles(t), &logBuffer{}, prometheus.NewRegistry()
+	files := newFiles(t)
+	log := &logBuffer{}
+	metrics := prometheus.NewRegistry()
 	ended := time.Now().Add(-time.Minute).Truncate(time.Second)
 	newPair(t, "first.example", newKey(t), ended).write(t, files)
 	s, err := certs.New(files, certs.Deps{Log: log.logger(), Metrics: metrics})
@@ -139,7 +144,8 @@ func TestFiles_WarnBeforeExpiry(t *testing.T) {
 // Certbot writes cert.pem, which lacks the issuer's certificate, next to fullchain.pem.
 // Browsers accept the wrong file, but apps do not.
 func TestFiles_WarnOfMissingIssuer(t *testing.T) {
-	files, log := newFiles(t), &logBuffer{}
+	files := newFiles(t)
+	log := &logBuffer{}
 	newPair(t, "chat.example.com", newKey(t), time.Now().Add(time.Hour), func(c *x509.Certificate) {
 		c.IssuingCertificateURL = []string{"http://ca.example/issuer"}
 	}).write(t, files)

@@ -57,11 +57,13 @@ func TestSource_AllKeyTypes(t *testing.T) {
 	rsaKey, err := rsa.GenerateKey(rand.Reader, 2048)
 	must(t, err)
 	for name, key := range map[string]crypto.Signer{"Ed25519": ed, "RSA": rsaKey, "ECDSA": newKey(t)} {
-		files, pair := newFiles(t), newPair(t, "chat.example.com", key, time.Now().Add(time.Hour))
+		files := newFiles(t)
+		pair := newPair(t, "chat.example.com", key, time.Now().Add(time.Hour))
 		pair.write(t, files)
 		s, err := certs.New(files, certs.Deps{})
 		must(t, err)
-		addr, roots := serve(t, s.Config()), x509.NewCertPool()
+		addr := serve(t, s.Config())
+		roots := x509.NewCertPool()
 		roots.AppendCertsFromPEM(pair.cert)
 		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 			state, err := handshake(addr, &tls.Config{ServerName: "chat.example.com", RootCAs: roots, MaxVersion: version, NextProtos: []string{"h2", "http/1.1"}})

@@ -122,7 +122,8 @@ func (c *Client) stayConnected(ctx context.Context, conn *transport.Conn) {
 
 // reconnect replaces a closed connection. It returns an error only if the client must give up.
 func (c *Client) reconnect(ctx context.Context, old *transport.Conn) (conn *transport.Conn, err error) {
-	known, wait := old.Positions(), minBackoff
+	known := old.Positions()
+	wait := minBackoff
 	for err = old.Err(); err != nil; conn, err = c.cfg.dial(ctx, known) {
 		if _, _, terminal := classify(err); terminal || !c.cfg.reconnects() || !backOff(ctx, &wait) {
 			return nil, err
@@ -130,7 +131,8 @@ func (c *Client) reconnect(ctx context.Context, old *transport.Conn) (conn *tran
 	}
 	c.mu.Lock()
 	close(c.replaced)
-	c.conn, c.replaced = conn, make(chan struct{})
+	c.conn = conn
+	c.replaced = make(chan struct{})
 	channels := maps.Clone(c.channels)
 	c.mu.Unlock()
 	for channel := range channels {

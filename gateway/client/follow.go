@@ -36,7 +36,8 @@ type terminalError struct{ error }
 // event received. It returns nil when ctx is done, or an error after a permanent failure.
 func Follow(ctx context.Context, cfg FollowConfig) error {
 	t := logTailer{FollowConfig: cfg}
-	wait, first := minBackoff, true
+	wait := minBackoff
+	first := true
 	for {
 		connected, err := t.connect(ctx)
 		var over terminalError
@@ -50,7 +51,8 @@ func Follow(ctx context.Context, cfg FollowConfig) error {
 		case first && !connected:
 			return err // Do not retry the first attempt, since the URL may be wrong.
 		case connected:
-			wait, first = minBackoff, false
+			wait = minBackoff
+			first = false
 		}
 		t.Note(fmt.Sprintf("%v; reconnecting", err))
 		if !backOff(ctx, &wait) {
@@ -84,7 +86,10 @@ func (t *logTailer) connect(ctx context.Context) (welcome bool, err error) {
 	if err != nil {
 		return false, cmp.Or(context.Cause(ctx), describeEnd(err))
 	}
-	defer func() { conn.Close(); <-conn.Done() }()
+	defer func() {
+		conn.Close()
+		<-conn.Done()
+	}()
 	if _, subscribed := conn.Positions()[t.Channel]; !subscribed { // Large conversations require an explicit subscription.
 		err := conn.Subscribe(ctx, t.Channel, cfg.Known[t.Channel])
 		if e, ok := convertError(err).(*Error); ok && !e.Temporary {
@@ -158,7 +163,8 @@ func (t *logTailer) begin(at transport.Subscription) error {
 	case t.positioned && at.Recovered: // The missed events follow.
 	case t.positioned && at.Epoch != t.epoch:
 		t.Note("the server's store has been replaced, perhaps by a backup: continuing with new events")
-		t.epoch, t.pos = at.Epoch, at.Seq
+		t.epoch = at.Epoch
+		t.pos = at.Seq
 	case t.positioned:
 		if at.Seq > t.pos {
 			t.Note(fmt.Sprintf("events %d to %d cannot be replayed, because there are too many or they were deleted; use Messages.History to fetch the messages", t.pos+1, at.Seq))
@@ -167,10 +173,14 @@ func (t *logTailer) begin(at transport.Subscription) error {
 	case t.Since >= 0 && uint64(t.Since) > at.Seq:
 		return terminalError{fmt.Errorf("the log ends at event %d; cannot start after event %d", at.Seq, t.Since)}
 	case t.Since >= 0 && uint64(t.Since) < at.Seq && !at.Recovered:
-		t.positioned, t.epoch, t.pos = true, at.Epoch, uint64(t.Since)
+		t.positioned = true
+		t.epoch = at.Epoch
+		t.pos = uint64(t.Since)
 		return errReconnect
 	default:
-		t.positioned, t.epoch, t.pos = true, at.Epoch, at.Seq
+		t.positioned = true
+		t.epoch = at.Epoch
+		t.pos = at.Seq
 	}
 	return nil
 }

@@ -46,7 +46,8 @@ func (s *Server) withAuth(next HandlerFunc) HandlerFunc {
 		if err != nil {
 			return ProblemOf(err)
 		}
-		x.Caller, x.lease = caller, lease
+		x.Caller = caller
+		x.lease = lease
 		return next(x)
 	}
 }
@@ -127,7 +128,8 @@ func (s *Server) register(x *Exchange) (limited bool, p *Problem) {
 	if x.Caller.Key() != "" {
 		return s.recordImpersonation(x)
 	}
-	key, signOuts := x.device(), s.signOuts(x.Caller)
+	key := x.device()
+	signOuts := s.signOuts(x.Caller)
 	known := s.registrations.Get(key)
 	if s.now().Unix() < known.until && known.signOuts == signOuts && x.lease.Issued >= known.since && x.lease.Born == known.born {
 		return known.limited, nil

@@ -71,7 +71,8 @@ func (c *conn) trackResponse(ctx *fasthttp.RequestCtx) {
 // Write implements net.Conn. It removes c from the backlog once the response is fully written.
 func (c *conn) Write(b []byte) (n int, err error) {
 	if n, err = c.Conn.Write(b); c.backlog.left > 0 {
-		if c.backlog.left -= n; c.backlog.left <= 0 {
+		c.backlog.left -= n
+		if c.backlog.left <= 0 {
 			c.listener.mu.Lock()
 			defer c.listener.mu.Unlock()
 			c.listener.clearBacklog(c)
@@ -84,6 +85,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 func (l *listener) clearBacklog(c *conn) {
 	if c.backlog.element != nil {
 		l.backlog.conns.Remove(c.backlog.element)
-		l.backlog.bytes, c.backlog.element = l.backlog.bytes-c.backlog.bytes, nil
+		l.backlog.bytes = l.backlog.bytes - c.backlog.bytes
+		c.backlog.element = nil
 	}
 }

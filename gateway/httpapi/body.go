@@ -36,11 +36,13 @@ func (s *Server) withBody(next HandlerFunc) HandlerFunc {
 		}
 		b := bodies.Get().(*buffer)
 		defer func() {
-			if *b = (*b)[:0]; cap(*b) < minBacklogBytes { // Pooling larger buffers would hold memory outside the backlog limit.
+			*b = (*b)[:0]
+			if cap(*b) < minBacklogBytes { // Pooling larger buffers would hold memory outside the backlog limit.
 				bodies.Put(b)
 			}
 		}()
-		c, most := x.Ctx.Conn().(*conn), x.route.MaxBodyBytes
+		c := x.Ctx.Conn().(*conn)
+		most := x.route.MaxBodyBytes
 		if err := c.SetReadDeadline(time.Now().Add(s.cfg.BodyTimeout)); err != nil {
 			return invalidBody() // The connection was just evicted.
 		}
@@ -53,7 +55,8 @@ func (s *Server) withBody(next HandlerFunc) HandlerFunc {
 				return p
 			}
 		}
-		x.Body, x.began = *b, time.Now()
+		x.Body = *b
+		x.began = time.Now()
 		return next(x)
 	}
 }
@@ -94,7 +97,8 @@ func (b *buffer) fill(r io.Reader, most int, takes func(bytes int)) error {
 			takes(cap(*b))
 		}
 		n, err := r.Read((*b)[len(*b):min(most, cap(*b))])
-		switch *b = (*b)[:len(*b)+n]; {
+		*b = (*b)[:len(*b)+n]
+		switch {
 		case err == io.EOF:
 			return nil
 		case err != nil:

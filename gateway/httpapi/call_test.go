@@ -174,7 +174,8 @@ func TestCall_InvalidHTTP(t *testing.T) {
 // body replaces the body of a request.
 func body(s string) func(*http.Request) {
 	return func(r *http.Request) {
-		r.Body, r.ContentLength = io.NopCloser(strings.NewReader(s)), int64(len(s))
+		r.Body = io.NopCloser(strings.NewReader(s))
+		r.ContentLength = int64(len(s))
 	}
 }
 

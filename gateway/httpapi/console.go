@@ -79,7 +79,8 @@ func isConsole(path string) bool { return strings.HasPrefix(path+"/", ConsolePat
 
 func (i *InternalServer) addConsole() error {
 	c := i.deps.Console
-	if i.sessions.now = c.Now; c.Files == nil {
+	i.sessions.now = c.Now
+	if c.Files == nil {
 		return nil
 	}
 	for name, q := range c.Handlers {

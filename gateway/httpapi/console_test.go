@@ -35,7 +35,8 @@ func (u *consoleUser) opens(link ConsoleLink, fields ...string) *consoleUser {
 	u.serve(ctx)
 	var got struct{ Session string }
 	if c, err := http.ParseSetCookie(string(ctx.Response.Header.PeekCookie(consoleCookie(ctx)))); err == nil && json.Unmarshal(ctx.Response.Body(), &got) == nil {
-		u.cookie, u.half = c.Value, got.Session
+		u.cookie = c.Value
+		u.half = got.Session
 	}
 	return u
 }
@@ -72,7 +73,8 @@ func TestConsole_LinkSignsInOneLocalBrowser(t *testing.T) {
 	want("a link that another machine has tried", here().opens(seen), false)
 	want("through a proxy", here().opens(link(), "X-Forwarded-For"), false)
 
-	old, ann := link(), here().opens(link())
+	old := link()
+	ann = here().opens(link())
 	now = now.Add(linkTTL)
 	want("an old link", here().opens(old), false)
 	want("a young session", ann, true)

@@ -104,7 +104,8 @@ func (s *Server) withProblems(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
 		if p := next(x); p != nil {
 			p.Instance = fmt.Sprintf("%016x", rand.Uint64())
-			if p.write(x.Ctx); x.route.WriteError != nil {
+			p.write(x.Ctx)
+			if x.route.WriteError != nil {
 				x.route.WriteError(x, p)
 			}
 			p.log(s.log, x.route.Name)

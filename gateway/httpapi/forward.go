@@ -68,7 +68,10 @@ func NewForwarder(cfg Config, dial func(ctx context.Context, client netip.Addr) 
 	}
 	f.proxy = &httputil.ReverseProxy{
 		Rewrite: f.rewrite, Transport: f.transport, ErrorHandler: f.writeError, ErrorLog: discard,
-		ModifyResponse: func(r *http.Response) error { forwardingOf(r.Request).allowEviction(); return nil },
+		ModifyResponse: func(r *http.Response) error {
+			forwardingOf(r.Request).allowEviction()
+			return nil
+		},
 	}
 	f.server = &http.Server{
 		Handler: f, ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout, MaxHeaderBytes: cfg.MaxHeaderBytes, ErrorLog: discard,
@@ -220,7 +223,8 @@ func (b *forwardedBody) Read(p []byte) (n int, err error) {
 		return 0, b.err
 	}
 	_ = b.conn.SetReadDeadline(time.Now().Add(b.timeout)) // net/http clears it at the end of the body.
-	switch n, b.err = b.Reader.Read(p); {
+	n, b.err = b.Reader.Read(p)
+	switch {
 	case b.err == io.EOF:
 		b.conn.unread.Store(false)
 		b.preventEviction()

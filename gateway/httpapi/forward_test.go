@@ -82,8 +82,11 @@ func TestForwarder_ReportsUnknownOutcomeIfNodeFails(t *testing.T) {
 }
 
 func TestForwarder_EvictsStalledRequestButNotWaitingOne(t *testing.T) {
-	cfg, arrived, release := DefaultConfig(), make(chan struct{}, 3), make(chan struct{})
-	cfg.MaxConns, cfg.BodyTimeout = 2, time.Hour
+	cfg := DefaultConfig()
+	arrived := make(chan struct{}, 3)
+	release := make(chan struct{})
+	cfg.MaxConns = 2
+	cfg.BodyTimeout = time.Hour
 	addr := startForwarder(t, cfg, func(_ http.ResponseWriter, r *http.Request) {
 		arrived <- struct{}{}
 		if _, err := io.ReadAll(r.Body); err == nil && r.URL.Path == "/poll" {

@@ -70,7 +70,8 @@ func headerFault(protocol, raw []byte) string {
 		if !ended {
 			return "header lines must end with CRLF"
 		}
-		if raw = rest; len(line) == 0 {
+		raw = rest
+		if len(line) == 0 {
 			break
 		}
 		if fault := h.add(line); fault != "" {

@@ -172,7 +172,8 @@ func TestBody_TooLarge(t *testing.T) {
 	}
 	for name, body := range bodies {
 		r := fx.request(t, "Messages.Send", "")
-		r.Body, r.ContentLength = io.NopCloser(body), -1
+		r.Body = io.NopCloser(body)
+		r.ContentLength = -1
 		if name == "with its length" {
 			r.ContentLength = int64(len(large))
 		}
@@ -231,12 +232,18 @@ type stalledConn struct {
 	over   chan struct{} // closed with the connection; after that the fields above may be read
 }
 
-func (s *stalledConn) RemoteAddr() net.Addr               { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} }
-func (s *stalledConn) SetDeadline(by time.Time) error     { return s.SetReadDeadline(by) }
-func (s *stalledConn) SetWriteDeadline(time.Time) error   { return nil }
-func (s *stalledConn) SetReadDeadline(by time.Time) error { s.by = by; return nil }
-func (s *stalledConn) Write(b []byte) (int, error)        { return s.answer.Write(b) }
-func (s *stalledConn) Close() error                       { close(s.over); return nil }
+func (s *stalledConn) RemoteAddr() net.Addr             { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} }
+func (s *stalledConn) SetDeadline(by time.Time) error   { return s.SetReadDeadline(by) }
+func (s *stalledConn) SetWriteDeadline(time.Time) error { return nil }
+func (s *stalledConn) SetReadDeadline(by time.Time) error {
+	s.by = by
+	return nil
+}
+func (s *stalledConn) Write(b []byte) (int, error) { return s.answer.Write(b) }
+func (s *stalledConn) Close() error {
+	close(s.over)
+	return nil
+}
 
 func (s *stalledConn) Read(b []byte) (int, error) {
 	if n, err := s.sent.Read(b); err == nil {
@@ -280,7 +287,11 @@ func TestServer_DisconnectsSlowClients(t *testing.T) {
 		{"idle", "GET / HTTP/1.1\r\nHost: x\r\n\r\n", idle, "HTTP/1.1 200 "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			fx := prepare(t, func(c *Config) { c.HeaderTimeout, c.BodyTimeout, c.IdleTimeout = header, body, idle })
+			fx := prepare(t, func(c *Config) {
+				c.HeaderTimeout = header
+				c.BodyTimeout = body
+				c.IdleTimeout = idle
+			})
 			ln, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)

@@ -178,7 +178,8 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 		page = i.profile
 	}
 	act, acts := i.acts[path]
-	refused, operator := i.refuseCrossSite(ctx), func() string { return operatorOf(ctx) }
+	refused := i.refuseCrossSite(ctx)
+	operator := func() string { return operatorOf(ctx) }
 	switch {
 	case proven && isConsole(path): // A page served through the socket would have full operator access.
 		refused = ProblemOf(errConsoleNotOnSocket)

@@ -29,7 +29,9 @@ func serveInternal(tb testing.TB, deps InternalDeps) string {
 	if _, err := newMetrics(metrics); err != nil {
 		tb.Fatal(err)
 	}
-	deps.Metrics, deps.Admin, deps.Version = metrics, &fakeAdmin{}, "1.2.3"
+	deps.Metrics = metrics
+	deps.Admin = &fakeAdmin{}
+	deps.Version = "1.2.3"
 	if deps.Socket == "" {
 		deps.Socket = filepath.Join(tb.TempDir(), "operator.sock")
 	}

@@ -24,7 +24,8 @@ func (x *Exchange) AuthenticateKey(tenant string, hash []byte) *Problem {
 	if p != nil {
 		return p
 	}
-	x.Caller, x.scopes = entity.KeyCaller(t, key.Name, ""), key.Scopes
+	x.Caller = entity.KeyCaller(t, key.Name, "")
+	x.scopes = key.Scopes
 	x.allowed = func() *Problem {
 		_, _, p := x.server.serverKey(x, tenant, hash)
 		return p
@@ -36,7 +37,8 @@ func (x *Exchange) AuthenticateKey(tenant string, hash []byte) *Problem {
 // tenant. The same scopes and requirements apply as under /v1/. It is safe for concurrent use.
 func (x *Exchange) CallWithKey(user string, req proto.Message) (proto.Message, *Problem) {
 	s, inner := x.server, *x
-	if inner.route = s.methodRoutes[string(proto.MessageName(req))]; inner.route == nil {
+	inner.route = s.methodRoutes[string(proto.MessageName(req))]
+	if inner.route == nil {
 		panic(fmt.Sprintf("%T is not the request of a public method", req))
 	}
 	p := inner.authorizeKey(user)
@@ -78,7 +80,8 @@ func (x *Exchange) authorizeKey(user string) *Problem {
 	m := x.route.method
 	scope := m.AsTenant
 	if user != "" {
-		if scope = m.AsUser; !entity.ValidUserID(user) || entity.IsAutomated(user) {
+		scope = m.AsUser
+		if !entity.ValidUserID(user) || entity.IsAutomated(user) {
 			return ProblemOf(entity.ErrInvalidUserID.With(UserHeader))
 		}
 	}

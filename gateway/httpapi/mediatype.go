@@ -47,7 +47,8 @@ func negotiate(h *fasthttp.RequestHeader, bodyBytes int) (in, out *mediaType, p 
 	case charset != "" && charset != "utf-8":
 		return nil, nil, NewProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedCharset)
 	}
-	if out = accepted(string(h.Peek(fasthttp.HeaderAccept)), in); out == nil {
+	out = accepted(string(h.Peek(fasthttp.HeaderAccept)), in)
+	if out == nil {
 		return nil, nil, NewProblem(fasthttp.StatusNotAcceptable, errNotAcceptable.With(mediaNames))
 	}
 	return in, out, nil
@@ -76,11 +77,13 @@ func accepted(accept string, in *mediaType) *mediaType {
 	for item := range strings.SplitSeq(accept, ",") {
 		name, parameters, _ := strings.Cut(item, ";")
 		m := mediaByName[strings.ToLower(strings.TrimSpace(name))]
-		if name = strings.TrimSpace(name); name == "*/*" || name == "application/*" {
+		name = strings.TrimSpace(name)
+		if name == "*/*" || name == "application/*" {
 			m = in
 		}
 		if q := Quality(parameters); m != nil && (q > most || q == most && q > 0 && m == in) {
-			best, most = m, q
+			best = m
+			most = q
 		}
 	}
 	return best

@@ -105,7 +105,8 @@ func TestMemory_BoundedByReceivedBytes(t *testing.T) {
 			for deadline := time.Now().Add(2 * time.Second); each > maxConnMemory && time.Now().Before(deadline); {
 				each = (memoryInUse() - before) / conns // Buffers are freed a moment after the response was written.
 			}
-			if t.Logf("%d bytes are held for each", each); each > maxConnMemory {
+			t.Logf("%d bytes are held for each", each)
+			if each > maxConnMemory {
 				t.Errorf("%d bytes are held for each connection, want at most %d", each, maxConnMemory)
 			}
 		})
@@ -174,7 +175,8 @@ func TestBody_SmallWithoutToken(t *testing.T) {
 }
 
 func TestMemory_BodyStaysWithinLimit(t *testing.T) {
-	fx, size := prepare(t, nil), make(chan int, 1)
+	fx := prepare(t, nil)
+	size := make(chan int, 1)
 	fx.server.routes.Load().literal[methodPath+"Messages.Send"].chain = fx.server.withBody(func(x *Exchange) *Problem {
 		size <- cap(x.Body)
 		return nil

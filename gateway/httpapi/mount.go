@@ -95,7 +95,8 @@ func (s *Server) newRoute(r Route, rules *entity.Method) *route {
 	if len(r.Methods) == 0 {
 		r.Methods = []string{fasthttp.MethodGet, fasthttp.MethodHead}
 	}
-	chain, authenticated := s.withActivity(r.Serve), rules != nil && !rules.Open
+	chain := s.withActivity(r.Serve)
+	authenticated := rules != nil && !rules.Open
 	if authenticated {
 		chain = s.withRegistration(chain)
 	}

@@ -97,7 +97,8 @@ func TestMount_RulesRequireSignedInDevice(t *testing.T) {
 func TestMount_OwnAuthenticationAndErrorFormat(t *testing.T) {
 	t.Parallel()
 	r := echo("/bot{token}/{a}")
-	r.Methods, r.MaxBodyBytes = []string{http.MethodPost}, 8
+	r.Methods = []string{http.MethodPost}
+	r.MaxBodyBytes = 8
 	r.WriteError = func(x *httpapi.Exchange, p *httpapi.Problem) { x.Ctx.SetBodyString("failed: " + p.Reason) }
 	r.Middleware = func(next httpapi.HandlerFunc) httpapi.HandlerFunc {
 		return func(x *httpapi.Exchange) *httpapi.Problem {

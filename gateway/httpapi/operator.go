@@ -147,7 +147,8 @@ func (s operatorSocket) Close() error {
 // wrongPort reports whether the client learned this socket's path from a TCP port that does not belong to
 // this server.
 func (i *InternalServer) wrongPort(ctx *fasthttp.RequestCtx) bool {
-	via, mine := string(ctx.Request.Header.Peek(portHeader)), i.port.Load()
+	via := string(ctx.Request.Header.Peek(portHeader))
+	mine := i.port.Load()
 	if via == "" {
 		return false
 	}
@@ -215,7 +216,8 @@ func (i *InternalServer) hasMetricsToken(ctx *fasthttp.RequestCtx) bool {
 func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *Problem {
 	h := &ctx.Request.Header
 	host := string(ctx.Host())
-	origin, site := string(h.Peek(fasthttp.HeaderOrigin)), string(h.Peek("Sec-Fetch-Site"))
+	origin := string(h.Peek(fasthttp.HeaderOrigin))
+	site := string(h.Peek("Sec-Fetch-Site"))
 	name := host
 	if n, _, err := net.SplitHostPort(host); err == nil {
 		name = n

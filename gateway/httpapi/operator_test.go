@@ -45,7 +45,8 @@ func internalRequest(t *testing.T, verb, url string, headers ...string) *http.Re
 }
 
 func TestOperator_NeedsSocketOrToken(t *testing.T) {
-	file, token := filepath.Join(t.TempDir(), "token"), strings.Repeat("t", 32)
+	file := filepath.Join(t.TempDir(), "token")
+	token := strings.Repeat("t", 32)
 	if err := os.WriteFile(file, []byte(token+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +126,8 @@ func TestOperator_SocketChecksUser(t *testing.T) {
 	}
 	for uid, want := range map[uint32]bool{0: true, 65534: false} {
 		cmd := exec.Command(curl, "-sS", "--unix-socket", socket, "http://localhost/admin/deadletters")
-		cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid}}
+		cmd.Dir = "/"
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid}}
 		out, err := cmd.CombinedOutput()
 		if got := err == nil && strings.Contains(string(out), `"letters"`); got != want {
 			t.Errorf("user %d: %v, %s; want served = %v", uid, err, out, want)

@@ -41,7 +41,10 @@ func trust(t *testing.T, network string) func(*Config) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return func(c *Config) { c.Proxies, c.MaxConnsPerIP = proxies, 2 }
+	return func(c *Config) {
+		c.Proxies = proxies
+		c.MaxConnsPerIP = 2
+	}
 }
 
 func TestProxy_SetsClientAddress(t *testing.T) {

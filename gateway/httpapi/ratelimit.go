@@ -28,7 +28,8 @@ func (s *Server) withRateLimit(next HandlerFunc) HandlerFunc {
 		}
 		most := ratelimit.PerMinute(ratelimit.UserOf(x.Caller), p)
 		refusal := ProblemOf(errHTTPRateLimited.With(most))
-		refusal.Limit, refusal.RetryAfter = most, wait
+		refusal.Limit = most
+		refusal.RetryAfter = wait
 		return refusal
 	}
 }

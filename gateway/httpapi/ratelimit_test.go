@@ -98,7 +98,8 @@ func TestListener_KeepsBusyConnection(t *testing.T) {
 	fx := start(t, twoConnections)
 	asked := fx.blockCalls()
 	fx.server.busy.SetCapacity(100) // Downloads can occupy the connections that requests leave.
-	first, second := send(fx.request(t, "Messages.Send", hello)), send(fx.request(t, "Messages.Send", hello))
+	first := send(fx.request(t, "Messages.Send", hello))
+	second := send(fx.request(t, "Messages.Send", hello))
 	done := []func(entity.Result){<-asked, <-asked}
 	if _, err := io.ReadAll(fx.dial(t)); err != nil {
 		t.Logf("the third was reset: %v", err) // This is an end of the connection, too.
@@ -188,7 +189,8 @@ func TestConfig_Invalid(t *testing.T) {
 	}
 	for name, change := range bad {
 		c := DefaultConfig()
-		if change(&c); c.Validate() == nil {
+		change(&c)
+		if c.Validate() == nil {
 			t.Errorf("%s: Validate = nil, want an error", name)
 		}
 	}

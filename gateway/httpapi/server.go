@@ -122,7 +122,8 @@ func (s *Server) settings() *fasthttp.Server {
 	srv.ErrorHandler = s.serveMalformed
 	srv.ReadBufferSize = s.cfg.MaxHeaderBytes
 	// Stream bodies so that withBody can read them. fasthttp always prefetches at least one byte.
-	srv.StreamRequestBody, srv.MaxRequestBodySize = true, 1
+	srv.StreamRequestBody = true
+	srv.MaxRequestBodySize = 1
 	return srv
 }
 

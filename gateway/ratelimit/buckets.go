@@ -43,7 +43,8 @@ func (b Buckets[K]) Take(key K, r Rate, now time.Time) (wait time.Duration) {
 		if full.Before(now) {
 			full = now
 		}
-		if wait = max(0, full.Sub(now)-r.room()); wait > 0 {
+		wait = max(0, full.Sub(now)-r.room())
+		if wait > 0 {
 			return full
 		}
 		return full.Add(r.Each)

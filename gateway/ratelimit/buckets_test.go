@@ -6,7 +6,9 @@ import (
 )
 
 func TestBuckets_DebtSurvivesEviction(t *testing.T) {
-	b, rate, now := NewBuckets[int](), Per(10, time.Second), time.Unix(1, 0)
+	b := NewBuckets[int]()
+	rate := Per(10, time.Second)
+	now := time.Unix(1, 0)
 	b.Charge(-1, rate, 1000, now)
 	for key := range 3 * maxBuckets {
 		b.Take(key, rate, now)

@@ -51,7 +51,10 @@ func (c *Cache[K, V]) survivors(matters func(V) bool) map[K]V {
 
 // Get returns the value for key, or the zero value, and marks key as recently used.
 func (c *Cache[K, V]) Get(key K) (known V) {
-	c.Update(key, func(v V) V { known = v; return v })
+	c.Update(key, func(v V) V {
+		known = v
+		return v
+	})
 	return known
 }
 

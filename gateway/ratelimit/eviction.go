@@ -60,7 +60,8 @@ func (w *EvictionQueue[C]) Add(conn C, address netip.Prefix) *Entry[C] {
 	}
 	e := &Entry[C]{Conn: conn, address: address, number: w.entered, network: n, before: n.last}
 	n.last = e
-	if n.size++; n.size == 1 {
+	n.size++
+	if n.size == 1 {
 		n.first = e
 		heap.Push(&w.order, n)
 		return e
@@ -83,7 +84,8 @@ func (w *EvictionQueue[C]) Remove(e *Entry[C]) {
 	} else {
 		n.last = e.before
 	}
-	if n.size--; n.size > 0 {
+	n.size--
+	if n.size > 0 {
 		heap.Fix(&w.order, n.index)
 		return
 	}

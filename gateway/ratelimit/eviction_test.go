@@ -9,7 +9,9 @@ import (
 
 func TestEvictionQueue_LargestNetworkFirst(t *testing.T) {
 	place := func(text string) netip.Prefix { return netip.MustParsePrefix(text) }
-	mass, few, alone := place("192.0.2.1/32"), place("192.0.2.2/32"), place("192.0.2.3/32")
+	mass := place("192.0.2.1/32")
+	few := place("192.0.2.2/32")
+	alone := place("192.0.2.3/32")
 	var w EvictionQueue[string]
 	if w.Next() != nil || w.NextOf(mass) != nil {
 		t.Fatal("an empty crowd returns a member to evict")

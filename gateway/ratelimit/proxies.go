@@ -18,7 +18,8 @@ func ParseProxies(list []string) (Proxies, error) {
 	var errs []error
 	for _, text := range list {
 		network, err := parseNetwork(text)
-		p, errs = append(p, network), append(errs, err)
+		p = append(p, network)
+		errs = append(errs, err)
 	}
 	return p, errors.Join(errs...)
 }

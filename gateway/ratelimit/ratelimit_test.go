@@ -141,7 +141,8 @@ func TestAddresses_LimitsIPv6Site(t *testing.T) {
 
 func TestRequests_LimitsMemory(t *testing.T) {
 	r := NewRequests(new(tenancy.Registry))
-	ann, bob := limiter.Party{Tenant: 1, Account: 1}, limiter.Party{Tenant: 1, Account: 2}
+	ann := limiter.Party{Tenant: 1, Account: 1}
+	bob := limiter.Party{Tenant: 1, Account: 2}
 	lease, err := r.ReserveMemory(ann, MaxInFlightBytesPerUser)
 	if err != nil {
 		t.Fatal(err)
@@ -189,7 +190,8 @@ func TestRequests_ChargesPerMessage(t *testing.T) {
 	for done, waits := range map[entity.Result]bool{
 		{Effects: 3, Written: 50_000, Took: freeTime}: false, {Effects: 100}: true, {Written: 240_000}: true, {Took: 100 * time.Millisecond}: true,
 	} {
-		l, p := NewRequests(new(tenancy.Registry)), oneASecond()
+		l := NewRequests(new(tenancy.Registry))
+		p := oneASecond()
 		for range 3 {
 			l.Charge(User{1, 1}, p, done, now)
 		}

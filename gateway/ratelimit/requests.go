@@ -146,7 +146,8 @@ func (r *Requests) TakeLookup(c *entity.Call, p *policy.Policy, now func() time.
 		return nil
 	}
 	rate := Per(lookupsPerMinute.Of(p), time.Minute)
-	if rate.Burst *= lookupBurstMinutes; r.lookups.Take(UserOf(c.Caller), rate, now()) > 0 {
+	rate.Burst *= lookupBurstMinutes
+	if r.lookups.Take(UserOf(c.Caller), rate, now()) > 0 {
 		return errTooManyLookups
 	}
 	return nil
@@ -190,7 +191,8 @@ func PerMinute(u User, p *policy.Policy) int {
 }
 
 func rateOf(u User, p *policy.Policy) Rate {
-	perMinute, burst := PerMinute(u, p), RequestBurst.Of(p)
+	perMinute := PerMinute(u, p)
+	burst := RequestBurst.Of(p)
 	if u.Number&botBit != 0 {
 		burst = perMinute / 10
 	}

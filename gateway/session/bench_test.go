@@ -132,7 +132,8 @@ func BenchmarkFollow(b *testing.B) {
 		fc.got()
 		fc.watches = nil
 	}
-	n.calls, n.asked = nil, nil
+	n.calls = nil
+	n.asked = nil
 	size := heap() - before
 	e := event(entity.User(1, "user7"), 1000, &pb.PrivacyChanged{})
 	e.Audience = &entity.Audience{}

@@ -100,11 +100,14 @@ type pendingSubscribe struct {
 func (t *cardTracker) init(r *entity.Registry, limits *limiter.Limiter) error {
 	t.pool = limits.NewPool(limiter.Config{Name: "user_subscriptions", Capacity: maxCardSubscriptions, ErrFull: errUserSubscriptionsFull})
 	t.seed = maphash.MakeSeed()
-	t.viewers, t.of, t.changed = map[userKey]*viewer{}, map[userKey][]*cardSubscription{}, map[userKey]struct{}{}
+	t.viewers = map[userKey]*viewer{}
+	t.of = map[userKey][]*cardSubscription{}
+	t.changed = map[userKey]struct{}{}
 	if ref, _ := r.ParseChannel(1, personChannel); ref.Kind != pb.Kind_KIND_UNSPECIFIED {
 		return errors.New("the channel prefix " + personChannel + " is reserved for user cards and cannot be used by an entity kind")
 	}
-	if t.method = r.ByName(peopleMethod); t.method == nil {
+	t.method = r.ByName(peopleMethod)
+	if t.method == nil {
 		return nil
 	}
 	if _, ok := t.method.New().(*pb.GetPeopleRequest); !ok {
@@ -116,7 +119,8 @@ func (t *cardTracker) init(r *entity.Registry, limits *limiter.Limiter) error {
 // add subscribes a session to a user's card. The caller holds the session's mu, so that the session cannot
 // close concurrently.
 func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer, *entity.Error) {
-	me, person := keyOf(w.session.caller), userKey{w.session.caller.Tenant, entity.UserNumber(w.session.caller.Tenant, user)}
+	me := keyOf(w.session.caller)
+	person := userKey{w.session.caller.Tenant, entity.UserNumber(w.session.caller.Tenant, user)}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	by := t.viewers[me]
@@ -138,7 +142,8 @@ func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer,
 			return nil, entity.Public(err)
 		}
 		f = &cardSubscription{by: by, user: user}
-		t.viewers[me], by.follows[person.number] = by, f
+		t.viewers[me] = by
+		by.follows[person.number] = f
 		t.of[person] = append(t.of[person], f)
 		t.count.Add(1)
 	}
@@ -210,7 +215,8 @@ func (t *cardTracker) removeSession(s *Session, f *cardSubscription) (waits []ui
 		f.waiting = slices.Delete(f.waiting, j, j+1)
 		f.by.waiting--
 	}
-	if f.sessions = slices.Delete(f.sessions, i, i+1); len(f.sessions) == 0 {
+	f.sessions = slices.Delete(f.sessions, i, i+1)
+	if len(f.sessions) == 0 {
 		t.drop(f)
 	}
 	return waits
@@ -225,9 +231,11 @@ func (t *cardTracker) drop(f *cardSubscription) {
 		delete(t.viewers, keyOf(f.by.caller))
 	}
 	all := t.of[person]
-	i, last := slices.Index(all, f), len(all)-1
+	i := slices.Index(all, f)
+	last := len(all) - 1
 	all[i], all[last] = all[last], nil
-	if t.of[person] = all[:last]; last == 0 {
+	t.of[person] = all[:last]
+	if last == 0 {
 		delete(t.of, person)
 	}
 	t.count.Add(-1)
@@ -264,8 +272,11 @@ func (t *cardTracker) round(now time.Time) (begun bool) {
 	t.next.Store(now.Add(roundInterval).UnixMilli())
 	t.mu.Lock()
 	changed := t.changed
-	t.changed, t.overload = map[userKey]struct{}{}, false
-	t.queue, t.deferred, t.rounds = append(t.queue, t.deferred...), nil, t.rounds+1
+	t.changed = map[userKey]struct{}{}
+	t.overload = false
+	t.queue = append(t.queue, t.deferred...)
+	t.deferred = nil
+	t.rounds = t.rounds + 1
 	t.mu.Unlock()
 	for k := range changed {
 		t.markAll(k) // Locks mu per user to keep hold times short.
@@ -344,7 +355,8 @@ func (t *cardTracker) dequeue() (q cardQuery, ok bool) {
 		t.queue[0] = nil
 		t.queue = t.queue[1:]
 		if by.round != t.rounds {
-			by.round, by.asked = t.rounds, 0
+			by.round = t.rounds
+			by.asked = 0
 		}
 		if by.asked == maxQueriesPerRound {
 			t.deferred = append(t.deferred, by)
@@ -383,7 +395,8 @@ func (t *cardTracker) hash(card *pb.PersonItem) uint64 {
 func (t *cardTracker) storeCard(f *cardSubscription, sum uint64, err *entity.Error) (waits []pendingSubscribe, hears []*Session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	waits, f.waiting = f.waiting, nil
+	waits = f.waiting
+	f.waiting = nil
 	f.by.waiting -= len(waits)
 	if err != nil {
 		if err.Code.Temporary() && len(waits) < len(f.sessions) {
@@ -417,14 +430,16 @@ func (t *cardTracker) end(q cardQuery, err *entity.Error) (next cardQuery, ok bo
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	by := q.by
-	if by.inFlight = false; !q.requested {
+	by.inFlight = false
+	if !q.requested {
 		t.inFlight--
 	}
 	overloaded := err != nil && err.Code.Temporary()
 	if by.waiting > 0 && !overloaded {
 		return t.begin(by)
 	}
-	if t.overload = t.overload || overloaded; len(by.stale) > 0 {
+	t.overload = t.overload || overloaded
+	if len(by.stale) > 0 {
 		t.enqueue(by)
 	}
 	return cardQuery{}, false

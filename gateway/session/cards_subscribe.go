@@ -19,7 +19,8 @@ func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 	}
 	invalid := len(req.Data) > 0 && json.Unmarshal(req.Data, &data) != nil
 	s.mu.Lock()
-	by, refusal := (*viewer)(nil), errInvalidUserChannel
+	by := (*viewer)(nil)
+	refusal := errInvalidUserChannel
 	if entity.ValidUserID(user) && !invalid && s.state != closed {
 		by, refusal = s.hub.cards.add(pendingSubscribe{session: s, id: id, recovered: req.Recover}, user, data.ConversationID)
 	}
@@ -87,7 +88,8 @@ func (h *Hub) sendCards(q cardQuery, r entity.Result) {
 	for _, f := range q.follows {
 		card := &pb.PersonItem{UserId: f.user, Gone: true}
 		if len(cards) > 0 && cards[0].UserId == f.user { // The cards are in the order of the request.
-			card, cards = cards[0], cards[1:]
+			card = cards[0]
+			cards = cards[1:]
 		}
 		waits, hears := h.cards.storeCard(f, h.cards.hash(card), r.Err)
 		for _, w := range waits {

@@ -270,7 +270,8 @@ func TestCards_UnderLoad(t *testing.T) {
 		ann := n.signedIn("ann")
 		MaxFollowed.Set(&n.policy, 100)
 		for i := range 100_000 {
-			if ann.send(ann.watchCommand(fmt.Sprint("p:user", i))); ann.session.gone() {
+			ann.send(ann.watchCommand(fmt.Sprint("p:user", i)))
+			if ann.session.gone() {
 				break
 			}
 		}

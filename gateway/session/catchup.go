@@ -32,7 +32,8 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 	if !s.behind || s.reading || s.state != connected || s.retryAt != 0 {
 		return logRead{}, false
 	}
-	unconfirmed, ending := 0, false
+	unconfirmed := 0
+	ending := false
 	for i := len(s.channels) - 1; i >= 0; i-- {
 		switch c := &s.channels[i]; {
 		case c.needsPosition():
@@ -60,7 +61,8 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 		s.pause(wait)
 		return logRead{}, false
 	}
-	s.reading, s.last = true, c.id
+	s.reading = true
+	s.last = c.id
 	return logRead{ref: s.ref(c), after: c.pos, head: c.head, limit: int(min(uint64(s.page), c.head-c.pos))}, true
 }
 
@@ -150,7 +152,9 @@ func (s *Session) applyPosition(c *channel, p entity.Position) {
 			c.pos = p.Since
 		}
 		c.noteEnd(p)
-		c.needsRecheck, c.ending, c.head = false, c.ending || p.Ended, max(c.head, p.Head)
+		c.needsRecheck = false
+		c.ending = c.ending || p.Ended
+		c.head = max(c.head, p.Head)
 	}
 	if c.stage == stageUnannounced {
 		c.pos = max(c.pos, p.Floor-1)
@@ -190,7 +194,8 @@ func (s *Session) onReplay(r logRead, page entity.Page) {
 
 	// Encode without the lock, so that live delivery is not blocked. This is safe because only reads
 	// advance a lagging channel's position.
-	f, b := frames.Get().(*wire.Frame), getBuffer()
+	f := frames.Get().(*wire.Frame)
+	b := getBuffer()
 	name := s.hub.Registry.Channel(r.ref, s.caller.User)
 	taken := 0
 	for _, e := range page.Events {

@@ -99,7 +99,8 @@ func (s *Session) add(ref entity.Ref, pos uint64) *channel {
 // request adds a channel whose position is about to be read. The caller holds mu.
 func (s *Session) request(ref entity.Ref) *channel {
 	c := s.add(ref, noPosition)
-	c.head, c.stage = 0, stageRequested
+	c.head = 0
+	c.stage = stageRequested
 	return c
 }
 
@@ -108,7 +109,8 @@ func (s *Session) request(ref entity.Ref) *channel {
 // subscription. Channels in stageRequested are never evicted. The caller holds mu.
 func (s *Session) makeRoom(n int, watched bool) bool {
 	for {
-		held, idle := 0, -1
+		held := 0
+		idle := -1
 		for i := range s.channels {
 			if s.channels[i].watched != watched {
 				continue
@@ -169,7 +171,8 @@ func (s *Session) forgetAll() {
 	for _, cc := range s.compact {
 		s.hub.subscribers.remove(cc.id().of(s.caller.Tenant), s)
 	}
-	s.channels, s.compact = nil, nil
+	s.channels = nil
+	s.compact = nil
 }
 
 // release removes the session from the hub's subscriber and room indexes for c. The caller holds mu.
@@ -258,7 +261,8 @@ func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool 
 		if !named || e.Ref.Kind == pb.Kind_USER {
 			return false // Never subscribe to another user's log.
 		}
-		if c = s.addForEvent(e); c == nil {
+		c = s.addForEvent(e)
+		if c == nil {
 			return false
 		}
 	}
@@ -333,7 +337,9 @@ func (s *Session) onJoined(ref entity.Ref) {
 	}
 	s.makeRoom(1, false)
 	c := s.request(ref)
-	c.stage, c.needsRecheck, s.behind = stageUnannounced, true, true
+	c.stage = stageUnannounced
+	c.needsRecheck = true
+	s.behind = true
 }
 
 // onLeft schedules a recheck of a conversation that the user has left. The channel may still exist if its

@@ -164,7 +164,9 @@ func TestChannel_Limit(t *testing.T) {
 	t.Run("the least recently active channel makes room", func(t *testing.T) {
 		fx := newFixture(t)
 		entity.MaxChannels.Set(&fx.policy, 2)
-		c, a, b := fx.conversation(7, 1, "ann"), fx.conversation(5, 1, "ann"), fx.conversation(6, 1, "ann")
+		c := fx.conversation(7, 1, "ann")
+		a := fx.conversation(5, 1, "ann")
+		b := fx.conversation(6, 1, "ann")
 		fc := fx.open(wire.JSON)
 		expect(t, fc.connect("ann"), "connected c:5@1 c:6@1 u:ann@1")
 		fx.say(b, "hi")
@@ -247,7 +249,8 @@ func TestChannel_SurvivesRejoinAcrossPages(t *testing.T) {
 func TestChannel_DeliversAfterLongBlock(t *testing.T) {
 	for _, missed := range []uint64{10, 300, 511, 512, 900} {
 		fx := newFixture(t)
-		ref, fc := fx.conversation(5, 1, "ann", "bob"), fx.open(wire.JSON)
+		ref := fx.conversation(5, 1, "ann", "bob")
+		fc := fx.open(wire.JSON)
 		fc.connect("ann")
 		fx.log(ref).reach["ann"] = []*pb.Interval{{From: 1, Through: 1}}
 		for range missed {

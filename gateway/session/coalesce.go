@@ -63,7 +63,8 @@ func (s *Session) unlockAfterDelivery(u urgency) {
 		return
 	}
 	if u == flushEventually && !s.out.notified && !s.out.delayed {
-		if s.out.postponed = int32(len(s.out.buf.b)); s.out.flushBy == 0 {
+		s.out.postponed = int32(len(s.out.buf.b))
+		if s.out.flushBy == 0 {
 			s.out.flushBy = s.hub.Now().Add(typingDelay).UnixMilli()
 			s.schedule()
 		}

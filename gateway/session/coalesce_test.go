@@ -78,7 +78,8 @@ func TestCoalesce_DoesNotDelayOtherFrames(t *testing.T) {
 
 func publishTyping(fx *fixture, group entity.Ref, to []*fakeConn) {
 	e := event(group, 0, &pb.MessageRevoked{})
-	e.Body, e.Audience = &pb.Typed{}, &entity.Audience{}
+	e.Body = &pb.Typed{}
+	e.Audience = &entity.Audience{}
 	for _, fc := range to {
 		e.Audience.Users = append(e.Audience.Users, fc.session.caller.Number)
 	}
@@ -94,7 +95,8 @@ func TestCoalesce_DelaysTypingOnlyInLargerGroups(t *testing.T) {
 	if got := len(notNotified(lines)); got != len(large) {
 		t.Fatalf("%d sessions wait, want %d", got, len(large))
 	}
-	if large[0].session.Tick(fx.hub.Now().Add(typingDelay)); large[0].dirty.Load() == 0 {
+	large[0].session.Tick(fx.hub.Now().Add(typingDelay))
+	if large[0].dirty.Load() == 0 {
 		t.Error("the indicator still waits after typingDelay")
 	}
 }

@@ -115,7 +115,8 @@ func (s *Session) recordUse() { s.used = s.hub.Activity.RecordSince(s.used, s.ca
 // The caller holds mu.
 func (s *Session) countRefusal() bool {
 	s.hub.metrics.limited.Inc()
-	if s.refusals++; s.refusals < maxRefusals {
+	s.refusals++
+	if s.refusals < maxRefusals {
 		return true
 	}
 	s.end(TooManyRequests, "")
@@ -292,7 +293,8 @@ func (s *Session) answer(id uint32, m *entity.Method, r entity.Result) {
 		r.Err = errTooManyUnreadResponses
 	}
 	if r.Err == nil {
-		if b.b, r.Err = s.appendResult(b.b, id, m, r.Reply); r.Err != nil && !m.ReadOnly() {
+		b.b, r.Err = s.appendResult(b.b, id, m, r.Reply)
+		if r.Err != nil && !m.ReadOnly() {
 			r.Err = errResponseNotSent.With(r.Err.Msg)
 		}
 	}
@@ -358,7 +360,8 @@ func (s *Session) allowRequest(m *entity.Method) bool {
 	if s.hub.Requests.Take(user, s.currentPolicy(), s.hub.Now()) > 0 {
 		return false
 	}
-	s.refusals, s.shared = max(0, s.refusals-1), 0
+	s.refusals = max(0, s.refusals-1)
+	s.shared = 0
 	return true
 }
 

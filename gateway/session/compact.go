@@ -90,7 +90,8 @@ func (s *Session) expandChannel(i int) *channel {
 	cc := s.compact[i]
 	s.compact = slices.Delete(s.compact, i, i+1)
 	c := s.add(cc.id().of(s.caller.Tenant), noPosition&^positionMask|uint64(cc)&positionMask)
-	c.stage, c.head = stageKnown, 0
+	c.stage = stageKnown
+	c.head = 0
 	return c
 }
 
@@ -103,7 +104,8 @@ func (s *Session) tryCompact(c *channel, revision uint64) {
 	}
 	i, _ := s.search(c.id)
 	s.compact = append(s.compact, newCompactChannel(c.id, c.pos))
-	if s.channels = slices.Delete(s.channels, i, i+1); len(s.channels) == 0 {
+	s.channels = slices.Delete(s.channels, i, i+1)
+	if len(s.channels) == 0 {
 		s.channels = nil
 	}
 }

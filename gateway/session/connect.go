@@ -125,7 +125,8 @@ func (s *Session) begin() bool {
 		return false
 	}
 	// The client is now waiting for the server, so clear the authentication deadline.
-	s.state, s.authBy = connecting, 0
+	s.state = connecting
+	s.authBy = 0
 	s.schedule()
 	return true
 }
@@ -134,7 +135,9 @@ func (s *Session) begin() bool {
 func (s *Session) identify(caller entity.Caller, pol *policy.Policy, dialect wire.Dialect) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.caller, s.policy, s.dialect = caller, pol, dialect
+	s.caller = caller
+	s.policy = pol
+	s.dialect = dialect
 	s.used = s.hub.Activity.Now() // Devices.Connect records this use.
 	s.out.budget = OutQueueBytes.Of(pol)
 	return s.state == connecting
@@ -193,7 +196,8 @@ func (s *Session) refuse(id uint32, err *entity.Error) {
 	}
 	s.hub.unregister(s)
 	s.forgetAll()
-	s.state, s.waiting = refused, nil
+	s.state = refused
+	s.waiting = nil
 	s.authBy = s.hub.Now().Add(s.hub.AuthTimeout).UnixMilli()
 	s.schedule()
 	s.refuseToken(id, err)
@@ -228,7 +232,8 @@ func (a *connectAttempt) onRegistered(r entity.Result) {
 	if !ok {
 		return
 	}
-	if a.hub.broadcastPresence(a.caller); came {
+	a.hub.broadcastPresence(a.caller)
+	if came {
 		a.hub.reportPresence(keyOf(a.caller))
 	}
 	if tooMany != nil {
@@ -344,7 +349,8 @@ func (a *connectAttempt) positionAll(positions []entity.Position, subs map[strin
 	a.compact = make([]compactChannel, 0, len(positions)-1)
 	results := make([]protocol.SubscribeResult, len(positions)) // One allocation instead of 200 (BenchmarkLogin).
 	for i, p := range positions {
-		name, result := a.hub.Registry.Channel(p.Ref, a.caller.User), &results[i]
+		name := a.hub.Registry.Channel(p.Ref, a.caller.User)
+		result := &results[i]
 		request := a.sent[name]
 		// The conversation may have become large since its position was read, in which case later events
 		// were sent only to subscribers.
@@ -355,7 +361,10 @@ func (a *connectAttempt) positionAll(positions []entity.Position, subs map[strin
 		case p.Revision <= a.hub.backend.Published(p.Ref) && a.isUpToDate(p, request):
 			a.compact = append(a.compact, newCompactChannel(idOf(p.Ref), p.Head))
 			a.hub.subscribers.add(p.Ref, a.Session)
-			result.Recoverable, result.Positioned, result.Epoch, result.Offset = true, true, p.Epoch, p.Head
+			result.Recoverable = true
+			result.Positioned = true
+			result.Epoch = p.Epoch
+			result.Offset = p.Head
 			result.WasRecovering = request.GetRecover()
 			result.Recovered = request.GetRecover() && request.Epoch == p.Epoch
 		default:
@@ -429,7 +438,8 @@ func (s *Session) setPosition(p entity.Position, request *protocol.SubscribeRequ
 		return nil
 	}
 	c.pos, c.head, c.used = pos, head, s.nextActivity()
-	c.stage, c.ending = stageKnown, ended
+	c.stage = stageKnown
+	c.ending = ended
 	c.noteEnd(p)
 	s.behind = true
 	return &protocol.SubscribeResult{
@@ -470,7 +480,9 @@ func (s *Session) dropUnreadable(c *channel) {
 		s.forget(c)
 		return
 	}
-	c.stage, c.watched, s.behind = stageUnannounced, false, true
+	c.stage = stageUnannounced
+	c.watched = false
+	s.behind = true
 }
 
 // secondsUntil returns a token's TTL in whole seconds. The minimum is 1, because SDKs treat 0 as no

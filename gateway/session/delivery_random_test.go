@@ -100,7 +100,8 @@ func (m *modelClient) watching(sub string) {
 		m.complain(fmt.Sprintf("the client has it: %v; it wanted to go on at %d: %v", had, resumed, again))
 	}
 	delete(m.resumed, name)
-	m.at[name], m.watched[name] = n, true
+	m.at[name] = n
+	m.watched[name] = true
 }
 
 // refused handles an error reply to a subscribe command.

@@ -283,7 +283,8 @@ func (fx *fixture) emit(ref entity.Ref, by string, body proto.Message, marks ...
 	}
 	e := event(ref, uint64(len(l.events)+1), body)
 	fx.revision++
-	e.By, e.Revision = by, fx.revision
+	e.By = by
+	e.Revision = fx.revision
 	if joined, ok := body.(*pb.DialogJoined); ok {
 		fx.joined(entity.Conversation(ref.Tenant, joined.ConversationId), ref.ID, entity.Subscription{JoinSeq: e.Seq})
 	}
@@ -572,12 +573,15 @@ func serverFrame(b []byte) (op wire.Opcode, payload []byte, size int) {
 	if len(b) < 2 {
 		return 0, nil, 0
 	}
-	n, head := int(b[1]), 2
+	n := int(b[1])
+	head := 2
 	switch {
 	case n == 126 && len(b) >= 4:
-		n, head = int(b[2])<<8|int(b[3]), 4
+		n = int(b[2])<<8 | int(b[3])
+		head = 4
 	case n == 127 && len(b) >= 10:
-		n, head = int(b[6])<<24|int(b[7])<<16|int(b[8])<<8|int(b[9]), 10
+		n = int(b[6])<<24 | int(b[7])<<16 | int(b[8])<<8 | int(b[9])
+		head = 10
 	case n >= 126:
 		return 0, nil, 0
 	}

@@ -63,7 +63,8 @@ const connectMethod = "Devices.Connect"
 // NewHub returns an empty Hub. Call Serve before opening sessions.
 func NewHub(cfg Config) (*Hub, error) {
 	h := &Hub{Config: cfg.withDefaults()}
-	if h.connect = h.Registry.ByName(connectMethod); h.connect == nil {
+	h.connect = h.Registry.ByName(connectMethod)
+	if h.connect == nil {
 		return nil, errors.New("the registry has no method " + connectMethod)
 	}
 	if err := h.presence.init(h.Registry); err != nil {
@@ -83,7 +84,10 @@ func NewHub(cfg Config) (*Hub, error) {
 
 // Serve sets the hub's backend and token verifier. Call it once, before the first Open. They are not in
 // Config because the Hub must be created first: the host publishes to it as soon as it starts.
-func (h *Hub) Serve(b Backend, v Verifier) { h.backend, h.verifier = b, v }
+func (h *Hub) Serve(b Backend, v Verifier) {
+	h.backend = b
+	h.verifier = v
+}
 
 // SetMaxConnections sets the number of sessions that the tenants divide among them. The default is no limit.
 func (h *Hub) SetMaxConnections(n int) { h.connections.SetCapacity(int64(n)) }

@@ -21,7 +21,8 @@ func TestChannel_AnyEntityKind(t *testing.T) {
 			t.Fatal(err)
 		}
 		fx := newFixture(t, func(c *Config) { c.Registry = registry })
-		c, page := fx.conversation(5, 1, "ann"), entity.Ref{Tenant: 1, Kind: kind, ID: 5}
+		c := fx.conversation(5, 1, "ann")
+		page := entity.Ref{Tenant: 1, Kind: kind, ID: 5}
 		fx.log(page).reach["ann"] = entity.FullScope.Intervals
 		for range 700 { // This is more than the bits of a compact channel can count.
 			fx.say(page, "hi")

@@ -48,7 +48,8 @@ type presenceUpdate struct {
 
 func (p *presenceReporter) init(r *entity.Registry) error {
 	p.updates = map[userKey]*presenceUpdate{}
-	if p.method = r.ByName(presenceMethod); p.method == nil {
+	p.method = r.ByName(presenceMethod)
+	if p.method == nil {
 		return nil
 	}
 	p.online = p.method.New().ProtoReflect().Descriptor().Fields().ByName(presenceField)
@@ -145,7 +146,8 @@ func (p *presenceReporter) begin(now time.Time) (due []userKey) {
 		switch {
 		case u.inFlight:
 		case u.at <= now.UnixMilli() && len(due) < maxPresenceCalls:
-			u.sent, u.inFlight = u.online, true
+			u.sent = u.online
+			u.inFlight = true
 			due = append(due, k)
 		default:
 			next = min(next, u.at)
@@ -205,7 +207,8 @@ func (p *presenceReporter) end(k userKey, refused bool, later time.Time) (next b
 	defer p.mu.Unlock()
 	u := p.updates[k]
 	u.inFlight = false
-	if u.retry = refused && !u.retry; !u.retry {
+	u.retry = refused && !u.retry
+	if !u.retry {
 		u.reported = u.sent
 	}
 	switch {

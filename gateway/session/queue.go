@@ -99,7 +99,8 @@ func (q *queue) append(frames []byte, n int) {
 // take empties the queue and returns its buffer, or nil if it was empty. The caller must release the
 // buffer.
 func (q *queue) take() (b *buffer, frames int) {
-	b, frames = q.buf, q.frames
+	b = q.buf
+	frames = q.frames
 	*q = queue{unsent: q.unsent, budget: q.budget}
 	return b, frames
 }

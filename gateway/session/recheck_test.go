@@ -12,7 +12,8 @@ func TestRecheck_EndsChannelWithoutEvent(t *testing.T) {
 	ann := caller(1, "ann", "phone")
 	signal := func(fx *fixture, from entity.Ref, body entity.Message, to *entity.Audience, at int64) {
 		e := event(from, 0, body)
-		e.Audience, e.At = to, at
+		e.Audience = to
+		e.At = at
 		fx.hub.Published(e)
 		fx.hub.Released()
 	}
@@ -37,7 +38,8 @@ func TestRecheck_EndsChannelWithoutEvent(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t)
-			thread, fc := fx.large(5, 0, "ann"), fx.open(wire.JSON)
+			thread := fx.large(5, 0, "ann")
+			fc := fx.open(wire.JSON)
 			fc.connect("ann")
 			fc.watch("c:5")
 			cause(fx, thread)
@@ -62,7 +64,8 @@ func TestRecheck_EndsChannelWithoutEvent(t *testing.T) {
 
 func TestChannel_StubHidesContent(t *testing.T) {
 	fx := newFixture(t)
-	tribe, fc := fx.conversation(5, 1, "ann", "bob"), fx.open(wire.JSON)
+	tribe := fx.conversation(5, 1, "ann", "bob")
+	fc := fx.open(wire.JSON)
 	fc.connect("ann")
 	fx.emit(tribe, "bob", &pb.MessageSent{}, func(e *entity.Event) { e.Stubbed = true })
 	fx.say(tribe, "hi")

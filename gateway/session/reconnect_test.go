@@ -66,7 +66,8 @@ func TestReconnect_ReportsPossiblyMissedEvents(t *testing.T) {
 // ends before there is an event in their own log about joining.
 func TestReconnect_ReportsJoinAndLeaveOnce(t *testing.T) {
 	fx := newFixture(t)
-	c, own := fx.conversation(5, 1, "ann", "bob"), entity.User(1, "ann")
+	c := fx.conversation(5, 1, "ann", "bob")
+	own := entity.User(1, "ann")
 	fx.open(wire.JSON).connect("ann")
 	fx.leave(c, "ann")
 	fx.emit(own, "ann", &pb.DialogLeft{ConversationId: 5})
@@ -98,7 +99,8 @@ func TestReconnect_ReportsUnpublishedLeaveOnce(t *testing.T) {
 	fx.log(c).reach["ann"] = []*pb.Interval{{From: 1, Through: 2}}
 	var audience *entity.Audience
 	left := fx.emit(c, "ann", &pb.MemberLeft{UserId: "ann"}, lastOf("ann"), func(e *entity.Event) {
-		audience, e.Audience = e.Audience, &entity.Audience{}
+		audience = e.Audience
+		e.Audience = &entity.Audience{}
 	})
 	fc := fx.open(wire.JSON)
 	expect(t, fc.connect("ann", "c:5@1", "u:ann@1"), "connected c:5@1+ u:ann@1+", "c:5 #2 MemberLeft")

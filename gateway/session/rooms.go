@@ -78,7 +78,8 @@ func (all *rooms) enter(ref entity.Ref, s *Session, seating *entity.RoomAccess) 
 		return false
 	}
 	o := all.seat(ref, s.caller.Number, s.caller.User)
-	if o.blocked = seating.Blocked; !slices.Contains(o.sessions, s) {
+	o.blocked = seating.Blocked
+	if !slices.Contains(o.sessions, s) {
 		o.sessions = append(o.sessions, s)
 		all.broadcast(ref, o)
 	}
@@ -136,7 +137,8 @@ func (all *rooms) unseat(ref entity.Ref, number uint64) {
 	r.occupants = slices.Delete(r.occupants, i, i+1)
 	delete(r.byNumber, number)
 	r.left++
-	if all.changed[ref] = r; len(r.occupants) == 0 {
+	all.changed[ref] = r
+	if len(r.occupants) == 0 {
 		delete(all.of, ref)
 		delete(all.changed, ref)
 	}

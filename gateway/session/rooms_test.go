@@ -15,14 +15,16 @@ import (
 func (fx *fixture) room(seats int, users ...string) (ref entity.Ref, lines []*fakeConn) {
 	ref = entity.Conversation(1, 7)
 	l := fx.log(ref)
-	l.large, l.room = true, map[string]*entity.RoomAccess{}
+	l.large = true
+	l.room = map[string]*entity.RoomAccess{}
 	for _, user := range users {
 		line := fx.open(wire.JSON)
 		line.connect(user)
 		lines = append(lines, line)
 	}
 	for _, user := range users {
-		l.reach[user], l.room[user] = entity.FullScope.Intervals, &entity.RoomAccess{Capacity: seats}
+		l.reach[user] = entity.FullScope.Intervals
+		l.room[user] = &entity.RoomAccess{Capacity: seats}
 	}
 	return ref, lines
 }

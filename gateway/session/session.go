@@ -185,7 +185,8 @@ func (s *Session) end(d *Disconnect, reason string) {
 		s.hub.cards.leave(s)
 	}
 	s.state = closed
-	s.behind, s.waiting = false, nil
+	s.behind = false
+	s.waiting = nil
 	s.forgetAll()
 	s.due.Store(math.MaxInt64)
 	s.hub.metrics.sessions.Dec()

@@ -87,7 +87,10 @@ func TestSession_Timeouts(t *testing.T) {
 
 func TestSession_EndsWhenKeyIsRemoved(t *testing.T) {
 	fx := newFixture(t)
-	old, other, fc, late := &auth.KeyStatus{}, fx.open(wire.JSON), fx.open(wire.JSON), fx.open(wire.JSON)
+	old := &auth.KeyStatus{}
+	other := fx.open(wire.JSON)
+	fc := fx.open(wire.JSON)
+	late := fx.open(wire.JSON)
 	fx.trust = &auth.KeyStatus{}
 	other.connect("cat")
 	fx.trust = old
@@ -139,7 +142,8 @@ func TestSession_Disconnects(t *testing.T) {
 }
 
 func TestChannel_Names(t *testing.T) {
-	fx, ann := newFixture(t), caller(1, "ann", "phone")
+	fx := newFixture(t)
+	ann := caller(1, "ann", "phone")
 	for name, want := range map[string]entity.Ref{
 		"u:ann": ann.Ref(), "c:1": entity.Conversation(1, 1), "c:4503599627370495": entity.Conversation(1, 1<<52-1),
 	} {

@@ -47,7 +47,8 @@ func signedOutBy(e *entity.Event) (ends func(device string) bool, why *Disconnec
 	all := func(string) bool { return true }
 	switch out := e.Body.(type) {
 	case *pb.DeviceSignedOut:
-		if why = SignedOut; out.Replaced {
+		why = SignedOut
+		if out.Replaced {
 			why = TooManySessions
 		}
 		return func(device string) bool {

@@ -100,7 +100,10 @@ func TestSignOut_Tokens(t *testing.T) {
 // later.
 func TestSession_EndsWhenUserIsRestricted(t *testing.T) {
 	fx := newFixture(t)
-	connecting, phone, laptop, bob := fx.open(wire.JSON), fx.open(wire.JSON), fx.open(wire.JSON), fx.open(wire.JSON)
+	connecting := fx.open(wire.JSON)
+	phone := fx.open(wire.JSON)
+	laptop := fx.open(wire.JSON)
+	bob := fx.open(wire.JSON)
 	phone.connect("ann")
 	laptop.on("laptop")
 	bob.connect("bob")

@@ -58,7 +58,8 @@ func (b *syncBackend) publish(ref entity.Ref, large bool, users []uint64) {
 	b.mu.Lock()
 	l := b.logs[ref]
 	e := event(ref, uint64(len(l.events)+1), &pb.MessageSent{})
-	l.events, l.large = append(l.events, e), large
+	l.events = append(l.events, e)
+	l.large = large
 	b.revision++
 	e.Revision = b.revision
 	b.mu.Unlock()

@@ -70,7 +70,8 @@ func newWatchSimulation(t *testing.T, seed uint64) *watchSimulation {
 // step does one random thing.
 func (sim *watchSimulation) step() {
 	sim.t.Helper()
-	ref, f := sim.refs[sim.rnd.IntN(len(sim.refs))], sim.all[sim.rnd.IntN(len(sim.all))]
+	ref := sim.refs[sim.rnd.IntN(len(sim.refs))]
+	f := sim.all[sim.rnd.IntN(len(sim.all))]
 	switch n := sim.rnd.IntN(100); {
 	case n < 20:
 		sim.talk(ref)
@@ -106,7 +107,8 @@ func (sim *watchSimulation) step() {
 
 // talk publishes an event or a signal. In a large conversation it may also name somebody.
 func (sim *watchSimulation) talk(ref entity.Ref) {
-	l, user := sim.log(ref), sim.users[sim.rnd.IntN(len(sim.users))]
+	l := sim.log(ref)
+	user := sim.users[sim.rnd.IntN(len(sim.users))]
 	var marks []func(*entity.Event)
 	if l.large && sim.rnd.IntN(3) == 0 && present(l.reach[user]) {
 		marks = append(marks, naming(user))

@@ -397,7 +397,8 @@ func TestSubscribe_LeaveLargeConversation(t *testing.T) {
 func TestSubscriberIndex(t *testing.T) {
 	t.Run("it has no small conversations, and no ended sessions of large ones", func(t *testing.T) {
 		fx := newFixture(t)
-		small, c := fx.conversation(5, 1, "ann", "bob"), fx.large(6, 1, "ann", "bob")
+		small := fx.conversation(5, 1, "ann", "bob")
+		c := fx.large(6, 1, "ann", "bob")
 		lines := []*fakeConn{fx.open(wire.JSON), fx.open(wire.JSON)}
 		for i, fc := range lines {
 			fc.connect([]string{"ann", "bob"}[i], "c:5@1", "c:6@1")
@@ -441,7 +442,8 @@ func TestSubscriberIndex(t *testing.T) {
 
 func TestSubscribe_ReplacesServerSubscription(t *testing.T) {
 	fx := newFixture(t)
-	ref, fc := fx.conversation(5, 1, "ann"), fx.open(wire.JSON)
+	ref := fx.conversation(5, 1, "ann")
+	fc := fx.open(wire.JSON)
 	fc.connect("ann")
 	expect(t, fc.watch("c:5")[1:], "watching c:5@1")
 	fx.say(ref, "hello")

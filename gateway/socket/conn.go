@@ -104,7 +104,8 @@ func (c *conn) read() bool {
 // is false if the connection was closed or handed off to the HTTP server.
 func (c *conn) consume(b []byte) (n int, open bool) {
 	for open = true; open && c.phase != phaseClosed; {
-		size, phase := 0, c.phase
+		size := 0
+		phase := c.phase
 		switch phase {
 		case phaseProxyHeader:
 			size, open = c.readProxyHeader(b[n:])
@@ -115,7 +116,8 @@ func (c *conn) consume(b []byte) (n int, open bool) {
 		default:
 			size, open = c.receive(b[n:])
 		}
-		if n += size; size == 0 && c.phase == phase {
+		n += size
+		if size == 0 && c.phase == phase {
 			break
 		}
 	}
@@ -222,7 +224,9 @@ func (c *conn) upgrade(b []byte) (n int, open bool) {
 }
 
 func (c *conn) openSession(p wire.Protocol) {
-	c.phase, c.closeBy, c.protocol = phaseOpen, 0, p
+	c.phase = phaseOpen
+	c.closeBy = 0
+	c.protocol = p
 	// Limit the send buffer only now, so that HTTP connections keep the kernel's autotuning.
 	if err := c.gnet.SetWriteBuffer(c.loop.server.cfg.SendBufferBytes); err != nil {
 		c.loop.server.cfg.Log.Warn("cannot set socket send buffer size", "error", err)

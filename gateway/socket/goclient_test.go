@@ -79,7 +79,8 @@ func TestGoClient_SameOnBothTransports(t *testing.T) {
 			fx := newFixture(t, rawTCP)
 			ref := entity.Conversation(1, 5)
 			fx.log(ref, "ann", "bob")
-			ann, bob := fx.goClient(t, url(fx), "ann", nil), fx.goClient(t, url(fx), "bob", nil)
+			ann := fx.goClient(t, url(fx), "ann", nil)
+			bob := fx.goClient(t, url(fx), "bob", nil)
 			send := &pb.SendRequest{ConversationId: 5, RequestId: "r1", Content: textMessage("one").Content}
 			reply := &pb.SendResponse{}
 			if err := ann.Call(testContext(t), "Messages.Send", send, reply); err != nil || reply.Seq != 1 {

@@ -89,7 +89,10 @@ func (c *conn) advanceHandshake() {
 		return
 	}
 	h.mu.Lock()
-	out, in, over, err := h.out, h.in, h.done, h.err
+	out := h.out
+	in := h.in
+	over := h.done
+	err := h.err
 	h.out = nil
 	h.mu.Unlock()
 	if len(out) > 0 {
@@ -108,8 +111,10 @@ func (c *conn) advanceHandshake() {
 	}
 	c.tls.MoveToLoop(c.gnet, in)
 	now := c.loop.server.cfg.Now()
-	c.accepted, c.closeBy = now.UnixMilli(), now.Add(c.loop.server.cfg.HandshakeTimeout).UnixMilli()
-	if c.startProtocol(); !c.decrypt() || c.phase == phaseClosed { // The client may have sent its first request already.
+	c.accepted = now.UnixMilli()
+	c.closeBy = now.Add(c.loop.server.cfg.HandshakeTimeout).UnixMilli()
+	c.startProtocol()
+	if !c.decrypt() || c.phase == phaseClosed { // The client may have sent its first request already.
 		c.close()
 		return
 	}
@@ -121,7 +126,8 @@ func (h *handshake) run(t *tls.Conn) {
 	err := h.perform(t)
 	<-h.cpuSlots
 	h.mu.Lock()
-	h.done, h.err = true, err
+	h.done = true
+	h.err = err
 	h.mu.Unlock()
 	h.wakeLoop()
 }

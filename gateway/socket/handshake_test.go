@@ -31,7 +31,11 @@ func TestTLS_AbortedHandshakesDoNotBlockClients(t *testing.T) {
 	hello := firstMessage(t)
 	for name, says := range map[string][]byte{"at once": nil, "in the first message": hello[:len(hello)/2], "after it": hello} {
 		t.Run(name, func(t *testing.T) {
-			fx := withTLS(t, func(c *Config) { c.MaxUnauthenticated, c.Loops, c.addressOf = 40, 1, ratelimit.AddressOf })
+			fx := withTLS(t, func(c *Config) {
+				c.MaxUnauthenticated = 40
+				c.Loops = 1
+				c.addressOf = ratelimit.AddressOf
+			})
 			before := runtime.NumGoroutine()
 			fx.flood(fx.server.Addr(WebSocket), 17, 20, says)
 			slow := fx.upgrade()
@@ -53,7 +57,8 @@ type corkedConn struct {
 }
 
 func (c *corkedConn) Write(b []byte) (int, error) {
-	if c.sends--; c.sends < 0 {
+	c.sends--
+	if c.sends < 0 {
 		return c.kept.Write(b)
 	}
 	return c.Conn.Write(b)
@@ -71,7 +76,8 @@ func TestTLS_LargeRequestRightAfterHandshake(t *testing.T) {
 	for range cap(fx.server.handshakeSlots) { // The server is busy, so that all of it arrives first.
 		fx.server.handshakeSlots <- struct{}{}
 	}
-	sent, before := socket.kept.Len(), fx.count("bytes_in_total")
+	sent := socket.kept.Len()
+	before := fx.count("bytes_in_total")
 	if _, err := socket.kept.WriteTo(socket.Conn); err != nil {
 		t.Fatal(err)
 	}

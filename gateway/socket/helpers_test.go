@@ -368,7 +368,8 @@ func (r *rawClient) tryFrame() (wire.Opcode, []byte, error) {
 	if _, err := io.ReadFull(r.in, head[:2]); err != nil {
 		return 0, nil, err
 	}
-	op, n := wire.Opcode(head[0]&0xf), uint64(head[1])
+	op := wire.Opcode(head[0] & 0xf)
+	n := uint64(head[1])
 	switch n {
 	case 126:
 		if _, err := io.ReadFull(r.in, head[:2]); err != nil {

@@ -258,7 +258,8 @@ type upgradeHandoff struct {
 
 // resumeUpgrade handles the WebSocket handshake of a connection that has returned from the HTTP server.
 func (c *conn) resumeUpgrade(r *upgradeHandoff) gnet.Action {
-	if c.tls = r.tls; c.tls != nil {
+	c.tls = r.tls
+	if c.tls != nil {
 		c.tls.MoveToLoop(c.gnet, c.tls.Unread())
 	}
 	c.phase = phaseUpgrade

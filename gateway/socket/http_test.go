@@ -196,7 +196,10 @@ func TestProxy_SetsHTTPClientAddress(t *testing.T) {
 	}
 	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
-			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) }, func(c *Config) { c.Proxies, c.addressOf = proxies, ratelimit.AddressOf })
+			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) }, func(c *Config) {
+				c.Proxies = proxies
+				c.addressOf = ratelimit.AddressOf
+			})
 			fx.serve()
 			r := fx.bare(fx.server.Addr(HTTP))
 			r.write(proxyHeader(t, "203.0.113.7"))

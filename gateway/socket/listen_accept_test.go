@@ -45,7 +45,9 @@ func TestListen_AcceptsManyConnectionsPerRound(t *testing.T) {
 		}
 	}
 
-	stalled, resume, accepted := make(chan struct{}), make(chan struct{}), make(chan int, 1)
+	stalled := make(chan struct{})
+	resume := make(chan struct{})
+	accepted := make(chan int, 1)
 	execute(func() {
 		// A task that the first accept schedules runs in the next round at the latest.
 		onAccept = sync.OnceFunc(func() { execute(func() { accepted <- fx.server.Connections() }) })

@@ -64,7 +64,8 @@ func (l *loop) add(c *conn) {
 
 func (l *loop) remove(c *conn) {
 	last := l.conns[len(l.conns)-1]
-	l.conns[c.index], last.index = last, c.index
+	l.conns[c.index] = last
+	last.index = c.index
 	l.conns[len(l.conns)-1] = nil
 	l.conns = l.conns[:len(l.conns)-1]
 	l.count.Add(-1)
@@ -107,7 +108,8 @@ func (l *loop) finishRun(began time.Time) {
 }
 
 func (l *loop) allowRun() {
-	if l.woken.Store(false); l.hasDirty.Load() || l.ticked.Load() || l.retries.Load() {
+	l.woken.Store(false)
+	if l.hasDirty.Load() || l.ticked.Load() || l.retries.Load() {
 		l.wake()
 	}
 }
@@ -129,7 +131,8 @@ func (l *loop) flushDirty() {
 // stall schedules a retry for a connection whose socket is full. All stalled connections share one timer.
 func (l *loop) stall(c *conn) {
 	c.stalled = true
-	if l.stalled = append(l.stalled, c); len(l.stalled) == 1 {
+	l.stalled = append(l.stalled, c)
+	if len(l.stalled) == 1 {
 		time.AfterFunc(fastTick, func() {
 			l.retries.Store(true)
 			l.wake()

@@ -48,10 +48,22 @@ type (
 	}
 )
 
-func (b panicCounter) Inc()          { b.trigger.hit(); b.Counter.Inc() }
-func (b panicCounter) Add(n float64) { b.trigger.hit(); b.Counter.Add(n) }
-func (b panicGauge) Inc()            { b.trigger.hit(); b.Gauge.Inc() }
-func (b panicGauge) Dec()            { b.trigger.hit(); b.Gauge.Dec() }
+func (b panicCounter) Inc() {
+	b.trigger.hit()
+	b.Counter.Inc()
+}
+func (b panicCounter) Add(n float64) {
+	b.trigger.hit()
+	b.Counter.Add(n)
+}
+func (b panicGauge) Inc() {
+	b.trigger.hit()
+	b.Gauge.Inc()
+}
+func (b panicGauge) Dec() {
+	b.trigger.hit()
+	b.Gauge.Dec()
+}
 
 // injectPanics puts a trigger into each counter of a struct, and returns the triggers by name. The
 // gateway counts everything that it does, so the triggers are everywhere.

@@ -18,12 +18,18 @@ func behindProxy(t *testing.T, trusted ...string) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newFixture(t, rawTCP, func(c *Config) { c.Loops, c.MaxPerAddress, c.Proxies, c.addressOf = 1, 2, proxies, ratelimit.AddressOf })
+	return newFixture(t, rawTCP, func(c *Config) {
+		c.Loops = 1
+		c.MaxPerAddress = 2
+		c.Proxies = proxies
+		c.addressOf = ratelimit.AddressOf
+	})
 }
 
 // proxyHeader returns a proxy's PROXY protocol header for a client.
 func proxyHeader(t *testing.T, client string) []byte {
-	from, to := &net.TCPAddr{IP: net.ParseIP(client), Port: 1}, &net.TCPAddr{IP: net.ParseIP("192.0.2.1"), Port: 2}
+	from := &net.TCPAddr{IP: net.ParseIP(client), Port: 1}
+	to := &net.TCPAddr{IP: net.ParseIP("192.0.2.1"), Port: 2}
 	b, err := proxyproto.HeaderProxyFromAddrs(2, from, to).Format()
 	if err != nil {
 		t.Fatal(err)

@@ -134,7 +134,8 @@ func TestSDK_SendsAndReceives(t *testing.T) {
 			bob.connect(t)
 			for _, s := range []*sdkClient{ann, bob} {
 				got := []string{s.next(t), s.next(t)}
-				if slices.Sort(got); got[0] != "+c:5 @0" || !strings.HasPrefix(got[1], "+u:") {
+				slices.Sort(got)
+				if got[0] != "+c:5 @0" || !strings.HasPrefix(got[1], "+u:") {
 					t.Errorf("the client has %q, want the conversation and the user's own log", got)
 				}
 			}
@@ -201,10 +202,12 @@ func TestSDK_Recovers(t *testing.T) {
 				if n, _ := fmt.Sscanf(h, "c:%s #%d", &channel, &offset); n < 2 {
 					continue // A subscription.
 				}
-				if next[channel]++; offset != next[channel] {
+				next[channel]++
+				if offset != next[channel] {
 					t.Fatalf("received %q, want offset %d", h, next[channel])
 				}
-				if heard++; heard%(len(refs)*messages/cuts) == len(refs) {
+				heard++
+				if heard%(len(refs)*messages/cuts) == len(refs) {
 					say(messages / cuts)
 					ann.cut()
 				}
@@ -270,9 +273,15 @@ func TestSDK_ErrorHasReasonAndParams(t *testing.T) {
 			ann := c.server(t).sdk(c.new, c.payload, "ann")
 			ann.connect(t)
 			ann.next(t)
-			request, reason, param, value := `{"txt":1}`, "unknown_field", "field", "txt"
+			request := `{"txt":1}`
+			reason := "unknown_field"
+			param := "field"
+			value := "txt"
 			if c.payload == "proto" {
-				request, reason, param, value = "\xff", "malformed_protobuf", "type", "SendRequest"
+				request = "\xff"
+				reason = "malformed_protobuf"
+				param = "type"
+				value = "SendRequest"
 			}
 			_, err := ann.RPC(testContext(t), "Messages.Send", []byte(request))
 			var sdkErr *centrifuge.Error

@@ -322,7 +322,8 @@ func (s *Server) OnOpen(g gnet.Conn) (_ []byte, action gnet.Action) {
 		}
 	}()
 	peer := ratelimit.PeerOf(g.RemoteAddr())
-	proxied, address := s.cfg.Proxies.Trust(peer), netip.Prefix{}
+	proxied := s.cfg.Proxies.Trust(peer)
+	address := netip.Prefix{}
 	if !proxied {
 		address = s.cfg.addressOf(peer)
 	}

@@ -45,7 +45,8 @@ func TestShedder_AdmitsShareOfLongRound(t *testing.T) {
 
 func TestShedder_RepliesWithRetryDelay(t *testing.T) {
 	fx := newFixture(t, func(c *Config) { c.Loops = 1 })
-	ann, l := fx.welcome("ann", ""), (*fx.server.loops.Load())[0]
+	ann := fx.welcome("ann", "")
+	l := (*fx.server.loops.Load())[0]
 	for !l.woken.CompareAndSwap(false, true) { // Keep the next round from beginning.
 		time.Sleep(time.Millisecond)
 	}

@@ -87,7 +87,8 @@ func TestWebSocket_Framing(t *testing.T) {
 	})
 	t.Run("fragments make a message, with a ping in between", func(t *testing.T) {
 		r := fx.upgrade()
-		first, second := frame(wire.Text, `{"id":1,"connect":`), frame(wire.Continuation, `{"token":"ann"}}`)
+		first := frame(wire.Text, `{"id":1,"connect":`)
+		second := frame(wire.Continuation, `{"token":"ann"}}`)
 		first[0] &^= 0x80
 		r.write(bytes.Join([][]byte{first, frame(wire.Ping, "hello"), second}, nil))
 		if op, b := r.frame(); op != wire.Pong || string(b) != "hello" {
@@ -182,7 +183,8 @@ func TestWebSocket_BadFrames(t *testing.T) {
 func TestWebSocket_Timeouts(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	silent, upgraded := fx.dial(), fx.upgrade()
+	silent := fx.dial()
+	upgraded := fx.upgrade()
 	half := fx.dial()
 	half.write([]byte(request))
 	fx.shift.Add(int64(defaultHandshakeTimeout))
@@ -296,7 +298,10 @@ func TestServer_Run(t *testing.T) {
 	})
 	t.Run("servers that share an address both get connections", func(t *testing.T) {
 		a := newFixture(t, func(c *Config) { c.Shared = true })
-		b := newFixture(t, func(c *Config) { c.Listen, c.Shared = []Listener{{a.addr(), WebSocket}}, true })
+		b := newFixture(t, func(c *Config) {
+			c.Listen = []Listener{{a.addr(), WebSocket}}
+			c.Shared = true
+		})
 		waitFor(t, "a connection at each", func() bool {
 			conn, err := net.Dial("tcp", a.addr())
 			if err != nil {

@@ -337,7 +337,10 @@ func TestLimits_SharedByTransports(t *testing.T) {
 		}
 	})
 	t.Run("of one address", func(t *testing.T) {
-		fx := newFixture(t, rawTCP, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
+		fx := newFixture(t, rawTCP, func(c *Config) {
+			c.MaxPerAddress = 2
+			c.addressOf = ratelimit.AddressOf
+		})
 		fx.welcome("ann", "")
 		fx.welcomeStream("bob", nil)
 		fx.stream().ends()

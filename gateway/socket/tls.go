@@ -24,7 +24,8 @@ const maxPlaintextBytes = 2*wire.MaxMessageBytes + tlsloop.RecordBytes
 // decrypt handles data received over TLS. It returns false if the connection should be closed or was
 // handed off to the HTTP server.
 func (c *conn) decrypt() bool {
-	l, had := c.loop, len(c.tls.partial)
+	l := c.loop
+	had := len(c.tls.partial)
 	b := append(l.plaintext[:0], c.tls.partial...)
 	for {
 		before := len(b)

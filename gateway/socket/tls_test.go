@@ -185,7 +185,10 @@ func TestHTTP_FullBacklogRefuses(t *testing.T) {
 
 func TestHTTP_BacklogIsLimitedPerAddress(t *testing.T) {
 	t.Parallel()
-	fx := newFixture(t, withHTTP, func(c *Config) { c.addressOf, c.MaxPerAddress = ratelimit.AddressOf, 2*maxBacklog })
+	fx := newFixture(t, withHTTP, func(c *Config) {
+		c.addressOf = ratelimit.AddressOf
+		c.MaxPerAddress = 2 * maxBacklog
+	})
 	fx.flood(fx.server.Addr(HTTP), 1, maxBacklog, []byte("POST")) // Nobody serves HTTP yet.
 	waitFor(t, "the end of the flood", func() bool { return fx.count("connections_total") == maxBacklog && fx.server.Connections() == 0 })
 	r := fx.bare(fx.server.Addr(HTTP))

@@ -75,7 +75,10 @@ func TestListen_AllAddressKinds(t *testing.T) {
 
 func TestLimits_PerAddress(t *testing.T) {
 	t.Parallel()
-	fx := newFixture(t, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
+	fx := newFixture(t, func(c *Config) {
+		c.MaxPerAddress = 2
+		c.addressOf = ratelimit.AddressOf
+	})
 	fx.welcome("ann", "")
 	second := fx.welcome("ann", "")
 	fx.dial().ends()
@@ -113,7 +116,8 @@ func TestUnauthenticated_AreEvicted(t *testing.T) {
 	for i := range 4 {
 		fx.welcome(fmt.Sprint("user", i), "") // Authenticated connections do not count.
 	}
-	silent, half := fx.dial(), fx.upgrade()
+	silent := fx.dial()
+	half := fx.upgrade()
 	waitFor(t, "two unauthenticated connections", func() bool { return fx.server.unauthenticated.Load() == 2 })
 	third := fx.dial()
 	silent.ends()
@@ -156,7 +160,8 @@ func TestUnauthenticated_DoNotBlockClients(t *testing.T) {
 	for name, limited := range limits {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, limited, func(c *Config) {
-				c.addressOf, c.Loops = ratelimit.AddressOf, 1
+				c.addressOf = ratelimit.AddressOf
+				c.Loops = 1
 				rawTCP(c)
 				start := time.Now()
 				c.Now = func() time.Time { return start } // Only eviction may close a connection, not a timeout.
@@ -252,7 +257,8 @@ func TestWebSocket_Pings(t *testing.T) {
 			if op == wire.Text {
 				break
 			}
-			if pongs++; op != wire.Pong {
+			pongs++
+			if op != wire.Pong {
 				t.Fatalf("got %d %q, want a pong", op, b)
 			}
 		}

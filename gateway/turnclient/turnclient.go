@@ -43,7 +43,8 @@ func AllocateAt(ctx context.Context, server *pb.IceServer, url, localIP string) 
 	if err != nil {
 		return nil, err
 	}
-	c, address := &Conn{}, net.JoinHostPort(uri.Host, strconv.Itoa(uri.Port))
+	c := &Conn{}
+	address := net.JoinHostPort(uri.Host, strconv.Itoa(uri.Port))
 	if c.socket, err = dial(ctx, uri, address, localIP); err != nil {
 		return nil, err
 	}

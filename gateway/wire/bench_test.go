@@ -86,7 +86,8 @@ func BenchmarkReplyAndPublication(b *testing.B) {
 		b.Run(d.name(), func(b *testing.B) {
 			var out []byte
 			var f Frame
-			e, reply := anEvent(), &pb.SendResponse{Seq: 271828, At: 1765432100123}
+			e := anEvent()
+			reply := &pb.SendResponse{Seq: 271828, At: 1765432100123}
 			b.ReportAllocs()
 			for b.Loop() {
 				out = d.Protocol.Open(out[:0])

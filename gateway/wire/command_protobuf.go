@@ -72,8 +72,11 @@ func (f *fieldReader) next() bool {
 	if size < 0 {
 		return f.fail()
 	}
-	f.number, f.kind, f.b = number, kind, f.b[size:]
-	f.value, f.n = nil, 0
+	f.number = number
+	f.kind = kind
+	f.b = f.b[size:]
+	f.value = nil
+	f.n = 0
 	switch kind {
 	case protowire.VarintType:
 		f.n, size = protowire.ConsumeVarint(f.b)

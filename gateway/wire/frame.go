@@ -79,7 +79,9 @@ const (
 // Reset prepares the frame for a new event, and invalidates the slices returned by For. channel may be
 // empty for a signal.
 func (f *Frame) Reset(channel string, e *entity.Event) {
-	f.channel, f.event, f.failed = channel, e, false
+	f.channel = channel
+	f.event = e
+	f.failed = false
 	for i := range f.data {
 		f.data[i] = cachedPayload{b: recycle(f.data[i].b)}
 	}

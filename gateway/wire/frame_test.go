@@ -20,7 +20,8 @@ func unframe(t *testing.T, p Protocol, b []byte) []byte {
 		}
 		return b
 	}
-	op, size := Opcode(b[0]&opBits), 2
+	op := Opcode(b[0] & opBits)
+	size := 2
 	switch b[1] {
 	case len16:
 		size = 4
@@ -161,7 +162,8 @@ func TestDialect(t *testing.T) {
 func TestFrame_FanOutDoesNotAllocate(t *testing.T) {
 	var f Frame
 	var out []byte
-	e, reply := anEvent(), &pb.SendResponse{Seq: 5, At: 6}
+	e := anEvent()
+	reply := &pb.SendResponse{Seq: 5, At: 6}
 	for _, d := range dialects {
 		send := func() {
 			out = must(d.AppendResult(d.Protocol.Open(out[:0]), 7, reply))

@@ -52,7 +52,8 @@ func (mi *messageInfo) append(dst []byte, m protoreflect.Message, depth int) ([]
 	start := len(dst)
 	var err error
 	for _, f := range mi.writeOrder {
-		if f = mi.member(f, m); f == nil {
+		f = mi.member(f, m)
+		if f == nil {
 			continue
 		}
 		if len(dst) > start {
@@ -148,11 +149,13 @@ func appendFloat(dst []byte, f float64, bits int) []byte {
 func appendStoredEvent(dst []byte, e *pb.Event, depth int) ([]byte, error) {
 	var body proto.Message
 	if t := bodies().byNumber[e.Type]; t != nil {
-		if body = t.New().Interface(); unmarshal(e.Body, body) != nil {
+		body = t.New().Interface()
+		if unmarshal(e.Body, body) != nil {
 			body = nil
 		}
 	}
-	mark, env := len(dst), envelope{e.Seq, e.At, e.By, e.Channel}
+	mark := len(dst)
+	env := envelope{e.Seq, e.At, e.By, e.Channel}
 	if body != nil {
 		name := string(body.ProtoReflect().Descriptor().Name())
 		out, err := appendEventJSON(dst, name, env, body, depth)
@@ -220,7 +223,8 @@ func appendString(dst []byte, s string) ([]byte, bool) {
 	from := 0 // s[from:i] needs no escape and is not copied yet.
 	for i := 0; i < len(s); {
 		if c := s[i]; c < utf8.RuneSelf {
-			if i++; plain[c] {
+			i++
+			if plain[c] {
 				continue
 			}
 			dst = appendEscape(append(dst, s[from:i-1]...), c)

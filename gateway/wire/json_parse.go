@@ -106,7 +106,8 @@ func unmarshalChecked(b []byte, m proto.Message, room *int) error {
 	}
 	found := scanStats{budget: *room}
 	sound := wellFormedWithin(b, m, &found)
-	switch *room = found.budget; {
+	*room = found.budget
+	switch {
 	case *room < 0, found.unknown > maxUnknown:
 		return errRequestTooComplex
 	case sound && found.stray: // Features could store unknown fields, bypassing their size limits.
@@ -233,7 +234,8 @@ func (p *parser) value(f *fieldInfo) {
 
 // element reads one value and writes it after its tag.
 func (p *parser) element(f *fieldInfo) {
-	if p.budget -= f.memoryCost; p.budget < 0 {
+	p.budget -= f.memoryCost
+	if p.budget < 0 {
 		p.err = errRequestTooComplex
 		return
 	}

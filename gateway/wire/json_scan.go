@@ -137,7 +137,9 @@ func (s *scanner) str() []byte {
 		s.fail("expected a string")
 		return nil
 	}
-	start, escaped, ascii := s.i+1, false, true
+	start := s.i + 1
+	escaped := false
+	ascii := true
 	for i := start; i < len(s.b); i++ {
 		switch c := s.b[i]; {
 		case c == '"':
@@ -221,7 +223,8 @@ func unescapeRune(b []byte) (r rune, size int) {
 		return r, 6
 	}
 	low, ok := hexRune(b[6:])
-	if r = utf16.DecodeRune(r, low); !ok || r == utf8.RuneError {
+	r = utf16.DecodeRune(r, low)
+	if !ok || r == utf8.RuneError {
 		return loneSurrogate, 6
 	}
 	return r, 12
@@ -283,12 +286,14 @@ func numberSize(b []byte) int {
 		return 0
 	}
 	if at(".") {
-		if i++; !digits() {
+		i++
+		if !digits() {
 			return 0
 		}
 	}
 	if at("eE") {
-		if i++; at("+-") {
+		i++
+		if at("+-") {
 			i++
 		}
 		if !digits() {

@@ -170,11 +170,13 @@ var bodies = sync.OnceValue(func() (b struct {
 	byNumber map[uint32]protoreflect.MessageType
 	byName   map[string]uint32
 }) {
-	b.byNumber, b.byName = map[uint32]protoreflect.MessageType{}, map[string]uint32{}
+	b.byNumber = map[uint32]protoreflect.MessageType{}
+	b.byName = map[string]uint32{}
 	protoregistry.GlobalTypes.RangeMessages(func(t protoreflect.MessageType) bool {
 		if o := t.Descriptor().Options(); o != nil && proto.HasExtension(o, pb.E_Event) {
 			n := proto.GetExtension(o, pb.E_Event).(*pb.EventType).Number
-			b.byNumber[n], b.byName[string(t.Descriptor().Name())] = t, n
+			b.byNumber[n] = t
+			b.byName[string(t.Descriptor().Name())] = n
 		}
 		return true
 	})

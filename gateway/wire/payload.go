@@ -109,7 +109,8 @@ func (e envelope) readable() envelope {
 // field. If the body cannot be encoded, it appends an Unreadable event with the same seq, so that later
 // events can still be delivered, and returns ok == false.
 func AppendEvent(dst []byte, p Payload, e *entity.Event, channel string) (out []byte, ok bool) {
-	mark, env := len(dst), envelope{e.Seq, e.At, e.By, channel}
+	mark := len(dst)
+	env := envelope{e.Seq, e.At, e.By, channel}
 	if e.Body != nil && e.Type != nil {
 		if out, err := appendReadable(dst, p, e, env); err == nil {
 			return out, true

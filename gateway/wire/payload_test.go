@@ -97,7 +97,8 @@ func TestUnmarshalRequest_ReportsMemorySize(t *testing.T) {
 	}
 	for _, payload := range []Payload{JSONPayload, ProtoPayload} {
 		b := must(payload.Append(nil, req))
-		got, size := new(pb.SendRequest), 0
+		got := new(pb.SendRequest)
+		size := 0
 		used := allocated(func() { size = must(payload.UnmarshalRequest(b, got)) })
 		if !proto.Equal(got, req) {
 			t.Errorf("%v: the request changed when it was read", payload)

@@ -21,7 +21,8 @@ import (
 // appendProto appends a message in protobuf. If it fails, dst is unchanged.
 func appendProto(dst []byte, m proto.Message) ([]byte, error) {
 	if fast, ok := m.(entity.Message); ok {
-		mark, size := len(dst), fast.SizeVT()
+		mark := len(dst)
+		size := fast.SizeVT()
 		out := slices.Grow(dst, size)[:mark+size]
 		if _, err := fast.MarshalToSizedBufferVT(out[mark:]); err == nil && wellFormed(out[mark:], m) {
 			return out, nil
@@ -80,13 +81,15 @@ func (mi *messageInfo) wellFormed(b []byte, depth int, t *scanStats) bool {
 		if f != nil {
 			t.budget -= f.memoryCost
 		} else {
-			t.unknown, t.stray = t.unknown+1, true
+			t.unknown = t.unknown + 1
+			t.stray = true
 		}
 		if t.budget < 0 {
 			return false
 		}
 		if kind != protowire.BytesType {
-			if size = protowire.ConsumeFieldValue(number, kind, b); size < 0 {
+			size = protowire.ConsumeFieldValue(number, kind, b)
+			if size < 0 {
 				return false
 			}
 			b = b[size:]

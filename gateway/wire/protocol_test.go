@@ -194,7 +194,8 @@ func decodeReplies(t *testing.T, p Protocol, message []byte) (all []*protocol.Re
 		if err := proto.Unmarshal(message[n:n+int(size)], r); err != nil {
 			t.Fatalf("%x: %v", message, err)
 		}
-		all, message = append(all, r), message[n+int(size):]
+		all = append(all, r)
+		message = message[n+int(size):]
 	}
 	return all
 }
@@ -243,7 +244,8 @@ func TestReplies(t *testing.T) {
 			if i > 0 {
 				joined = p.Join(joined)
 			}
-			joined, all = c.append(p, joined), append(all, c.want)
+			joined = c.append(p, joined)
+			all = append(all, c.want)
 		}
 		if got := decodeReplies(t, p, joined); !slices.EqualFunc(got, all, func(a, b *protocol.Reply) bool { return proto.Equal(a, b) }) {
 			t.Errorf("%v: joined replies are read as %v", p, got)

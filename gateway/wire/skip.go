@@ -54,8 +54,12 @@ func newSkipper(op Opcode) *skipper {
 
 // begin starts a frame with length bytes after its header.
 func (s *skipper) begin(header, length int, key uint32, last bool) {
-	s.size, s.frames = s.size+header+length, s.frames+1
-	s.left, s.key, s.last, s.within = length, key, last, true
+	s.size = s.size + header + length
+	s.frames = s.frames + 1
+	s.left = length
+	s.key = key
+	s.last = last
+	s.within = true
 }
 
 // skip skips the part of the frame that is in b, and returns its size.
@@ -112,7 +116,8 @@ func (j *jsonIDScanner) read(b []byte) {
 			for n < len(b) && b[n] != '"' && b[n] != '\\' {
 				n++
 			}
-			if b = b[n:]; len(b) == 0 {
+			b = b[n:]
+			if len(b) == 0 {
 				return
 			}
 		}
@@ -131,9 +136,11 @@ func (j *jsonIDScanner) read(b []byte) {
 		case '{', '[':
 			j.depth++
 		case '}', ']':
-			if j.depth--; j.depth == 0 {
+			j.depth--
+			if j.depth == 0 {
 				j.ids = appendID(j.ids, j.id)
-				j.id, j.value = 0, false
+				j.id = 0
+				j.value = false
 			}
 		case ':':
 			j.value = j.value || j.depth == 1
@@ -213,7 +220,8 @@ func (p *protobufIDScanner) read(b []byte) {
 		inside := p.at != atCommand
 		if c < varintMore {
 			v := p.varint
-			p.varint, p.shift = 0, 0
+			p.varint = 0
+			p.shift = 0
 			p.take(v)
 		} else if p.shift >= 64 {
 			p.broken = true
@@ -228,7 +236,8 @@ func (p *protobufIDScanner) read(b []byte) {
 func (p *protobufIDScanner) take(v uint64) {
 	switch p.at {
 	case atCommand:
-		if p.left = v; v > 0 {
+		p.left = v
+		if v > 0 {
 			p.at = atTag
 		}
 	case atTag:
@@ -251,7 +260,8 @@ func (p *protobufIDScanner) take(v uint64) {
 		}
 		p.at = atTag
 	case atLength:
-		p.skip, p.at = v, atTag
+		p.skip = v
+		p.at = atTag
 	}
 }
 
@@ -266,7 +276,8 @@ func (p *protobufIDScanner) spend(n uint64) {
 		p.broken = true
 	default:
 		p.ids = appendID(p.ids, p.id)
-		p.id, p.at = 0, atCommand
+		p.id = 0
+		p.at = atCommand
 	}
 }
 

@@ -17,7 +17,8 @@ func decodeChunks(t *testing.T, p Protocol, stream []byte, chunk int) (ids []uin
 	var held []byte
 	for stream = bytes.Clone(stream); len(stream) > 0; {
 		n := min(chunk, len(stream))
-		held, stream = append(held, stream[:n]...), stream[n:]
+		held = append(held, stream[:n]...)
+		stream = stream[n:]
 		for {
 			var m Message
 			var n int
@@ -37,7 +38,8 @@ func decodeChunks(t *testing.T, p Protocol, stream []byte, chunk int) (ids []uin
 			if m.Op != Ping {
 				after = append(after, m.Data...)
 			}
-			if held = held[n:]; n == 0 {
+			held = held[n:]
+			if n == 0 {
 				break
 			}
 		}

@@ -25,7 +25,8 @@ func takeFrames(stream []byte, limit int, chunks ...int) (r streamResult) {
 	var held []byte
 	for i := 0; len(stream) > 0; i++ {
 		n := min(max(1, chunks[i%len(chunks)]), len(stream))
-		held, stream = append(held, stream[:n]...), stream[n:]
+		held = append(held, stream[:n]...)
+		stream = stream[n:]
 		for {
 			frame, n, err := NextDelimited(held, limit)
 			if err != nil {

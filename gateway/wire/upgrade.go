@@ -245,7 +245,9 @@ func (u *Upgrade) negotiate(h *upgradeHeaders) *UpgradeError {
 	}
 	sum := sha1.Sum([]byte(h.key.value + webSocketGUID))
 	base64.StdEncoding.Encode(u.accept[:], sum[:])
-	u.Host, u.Origin, u.ForwardedFor = h.host.value, h.origin.value, strings.Join(h.forwardedFor, ",")
+	u.Host = h.host.value
+	u.Origin = h.origin.value
+	u.ForwardedFor = strings.Join(h.forwardedFor, ",")
 	return u.chooseProtocol(h.subprotocols)
 }
 
@@ -254,7 +256,8 @@ func (u *Upgrade) negotiate(h *upgradeHeaders) *UpgradeError {
 func (u *Upgrade) chooseProtocol(offers []string) *UpgradeError {
 	for _, list := range offers {
 		for offer := range strings.SplitSeq(list, ",") {
-			switch offer = strings.Trim(offer, " \t"); offer {
+			offer = strings.Trim(offer, " \t")
+			switch offer {
 			case subprotocolJSON, subprotocolProtobuf:
 				u.subprotocol = offer
 				if offer == subprotocolProtobuf {

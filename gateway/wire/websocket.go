@@ -161,7 +161,8 @@ func (d *Decoder) startSkipping(h header, size int) {
 	if m.skipper == nil {
 		m.skipper = newSkipper(m.op)
 		m.skipper.ids.read(m.data)
-		m.skipper.size, m.data = len(m.data), nil
+		m.skipper.size = len(m.data)
+		m.data = nil
 	}
 	m.skipper.begin(size, int(h.length), h.key, h.fin)
 }
@@ -192,7 +193,8 @@ func parseHeader(b []byte) (h header, size int, err error) {
 	if len(b) < 2 {
 		return h, 0, nil
 	}
-	h.op, h.fin = Opcode(b[0]&opBits), b[0]&finBit != 0
+	h.op = Opcode(b[0] & opBits)
+	h.fin = b[0]&finBit != 0
 	h.length = uint64(b[1] & lenBits)
 	switch {
 	case b[0]&rsvBits != 0:

@@ -36,7 +36,8 @@ func feed(stream []byte, limit int, chunks ...int) (r decodeResult) {
 	stream = bytes.Clone(stream)
 	for i := 0; len(stream) > 0; i++ {
 		n := min(max(1, chunks[i%len(chunks)]), len(stream))
-		held, stream = append(held, stream[:n]...), stream[n:]
+		held = append(held, stream[:n]...)
+		stream = stream[n:]
 		for {
 			m, n, err := d.Next(held, limit, limit)
 			if err != nil {
@@ -220,7 +221,8 @@ func TestDecoder_HoldsNothingBetweenMessages(t *testing.T) {
 	if size := unsafe.Sizeof(d); size > 8 {
 		t.Errorf("an idle decoder has %d bytes", size)
 	}
-	frame, buf := text("hello"), make([]byte, 64)
+	frame := text("hello")
+	buf := make([]byte, 64)
 	if n := testing.AllocsPerRun(100, func() {
 		_, _, _ = d.Next(buf[:copy(buf, frame)], testLimit, testLimit) // Only its allocations matter here.
 	}); n != 0 {

@@ -59,7 +59,8 @@ func DeriveWord(mine *ecdh.PrivateKey, theirs []byte, p Part) (word, again Word,
 	if err != nil {
 		return word, again, fmt.Errorf("compute the shared secret: %w", err)
 	}
-	smaller, larger := mine.PublicKey().Bytes(), theirs
+	smaller := mine.PublicKey().Bytes()
+	larger := theirs
 	if bytes.Compare(smaller, larger) > 0 {
 		smaller, larger = larger, smaller
 	}

@@ -32,7 +32,8 @@ func TestDeriveWord_MatchesVectors(t *testing.T) {
 			t.Fatal(err)
 		}
 		word, again, err := DeriveWord(key, theirs, v.Part)
-		got, want := fmt.Sprintf("%x %x %d %v", word, again, word.Point(v.Part), err), fmt.Sprintf("%s %s %d <nil>", v.Word, v.Again, uint64(v.Part)*64+v.Bucket)
+		got := fmt.Sprintf("%x %x %d %v", word, again, word.Point(v.Part), err)
+		want := fmt.Sprintf("%s %s %d <nil>", v.Word, v.Again, uint64(v.Part)*64+v.Bucket)
 		if got != want {
 			t.Errorf("%s: got %s, want %s", v.Note, got, want)
 		}

@@ -21,7 +21,9 @@ func must(t *testing.T, err error) {
 }
 
 func TestBucket_PartialUploadIsNotABackup(t *testing.T) {
-	server, dir, ctx := objectstest.NewServer(t), t.TempDir(), t.Context()
+	server := objectstest.NewServer(t)
+	dir := t.TempDir()
+	ctx := t.Context()
 	s, err := OpenBucket(server.Config)
 	must(t, err)
 	b := Info{Name: "до upgrade+1?#%", At: time.Now()}
@@ -37,7 +39,8 @@ func TestBucket_PartialUploadIsNotABackup(t *testing.T) {
 	var left []string
 	for i, later := range []time.Duration{uploadTimeout, abandonedAfter + time.Hour} {
 		must(t, s.DeleteAbandoned(ctx, b.At.Add(later)))
-		if left, _ = filepath.Glob(filepath.Join(server.Dir, dataDir, b.At.UTC().Format(NameLayout)+"*", "a")); len(left) != 2-i {
+		left, _ = filepath.Glob(filepath.Join(server.Dir, dataDir, b.At.UTC().Format(NameLayout)+"*", "a"))
+		if len(left) != 2-i {
 			t.Fatalf("after %v the bucket has %v, want %d uploads", later, left, 2-i)
 		}
 	}

@@ -51,7 +51,8 @@ func (s *Bucket) downloadErasures(ctx context.Context, file string) error {
 
 func (s *Bucket) readErasures(ctx context.Context) (all []datadir.Erasure, keys []string, err error) {
 	for range maxListAttempts {
-		all, keys = nil, nil
+		all = nil
+		keys = nil
 		err = s.s3.List(ctx, erasuresDir, true, func(name string) error {
 			key := erasuresDir + name
 			text, err := s.read(ctx, key)
@@ -62,7 +63,8 @@ func (s *Bucket) readErasures(ctx context.Context) (all []datadir.Erasure, keys 
 			if err != nil {
 				return fmt.Errorf("%s/%s is damaged: %w; replace it with the server's %s", s.address, key, err, datadir.ErasedFile)
 			}
-			all, keys = append(all, entries...), append(keys, key)
+			all = append(all, entries...)
+			keys = append(keys, key)
 			return nil
 		})
 		if !errors.Is(err, objects.ErrNotFound) {

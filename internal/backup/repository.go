@@ -34,7 +34,8 @@ func (r Repository) List(ctx context.Context) ([]Info, error) {
 	all, err := r.listFolder()
 	if r.Bucket != nil {
 		remote, bucketErr := r.Bucket.list(ctx)
-		all, err = append(all, remote...), errors.Join(err, bucketErr)
+		all = append(all, remote...)
+		err = errors.Join(err, bucketErr)
 	}
 	slices.SortFunc(all, func(a, b Info) int { return b.At.Compare(a.At) })
 	return all, err
@@ -75,6 +76,8 @@ func (r Repository) listFolder() ([]Info, error) {
 
 // foundAs returns b with the name and location where it was found. A renamed backup becomes Named.
 func (b Info) foundAs(name, location string) Info {
-	b.Named, b.Name, b.Location = b.Named || b.Name != name, name, location
+	b.Named = b.Named || b.Name != name
+	b.Name = name
+	b.Location = location
 	return b
 }

@@ -23,14 +23,17 @@ func LastSuccess(all []Info, store string, now time.Time) time.Time {
 // onPeer is the time of the newest backup held only by another node, or zero. That backup is assumed to be
 // good, so that a former leader's last backup eventually expires.
 func (c Config) Expired(all []Info, store string, now, onPeer time.Time) (expired []Info) {
-	kept, haveUndamaged, haveComplete := 0, false, false
+	kept := 0
+	haveUndamaged := false
+	haveComplete := false
 	for _, b := range all {
 		if b.Store != store || b.At.Sub(now) > maxClockSkew {
 			continue
 		}
 		complete := !b.Damaged && b.LostFiles == 0
 		needed := (!b.Damaged && !haveUndamaged || complete && !haveComplete) && !onPeer.After(b.At)
-		haveUndamaged, haveComplete = haveUndamaged || !b.Damaged, haveComplete || complete
+		haveUndamaged = haveUndamaged || !b.Damaged
+		haveComplete = haveComplete || complete
 		switch {
 		case b.Named:
 		case needed, kept < c.Keep && now.Sub(b.At) <= c.MaxAge:

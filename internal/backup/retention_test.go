@@ -8,7 +8,8 @@ import (
 )
 
 func TestExpired_SparesNamedAndLastGoodBackups(t *testing.T) {
-	now, config := time.Now(), Config{Keep: 2, MaxAge: 30 * time.Hour}
+	now := time.Now()
+	config := Config{Keep: 2, MaxAge: 30 * time.Hour}
 	// A backup is its age in hours, and optionally a property.
 	for _, c := range []struct {
 		backups, want string

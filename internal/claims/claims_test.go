@@ -110,13 +110,15 @@ var (
 
 // splitSentences returns a policy's sentences, list items and headings, keyed as in Claim.Sources.
 func splitSentences(text string) map[string]string {
-	all, section := map[string]string{}, "0"
+	all := map[string]string{}
+	section := "0"
 	for line := range strings.Lines(text) {
 		for _, match := range sectionNumber.FindAllStringSubmatch(line, -1) {
 			section = strings.TrimRight(match[1], ".")
 		}
 		for sentence := range strings.Lines(sentenceEnd.ReplaceAllString(line, "$1\n")) {
-			if sentence = strings.TrimSpace(sentence); strings.ContainsFunc(sentence, unicode.IsLetter) {
+			sentence = strings.TrimSpace(sentence)
+			if strings.ContainsFunc(sentence, unicode.IsLetter) {
 				hash := sha256.Sum256([]byte(sentence))
 				all[fmt.Sprintf("%s:%x", section, hash[:3])] = sentence
 			}

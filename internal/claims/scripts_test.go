@@ -106,7 +106,9 @@ func (s *script) injectFault() {
 	case "drop":
 		s.Tamper = func(method string, out *entity.Outcome) {
 			if method == name {
-				out.Writes, out.Tells, out.Events = nil, nil, nil
+				out.Writes = nil
+				out.Tells = nil
+				out.Events = nil
 			}
 		}
 	case "freeze":
@@ -302,7 +304,9 @@ func (s *script) rows(server *sim.Server, omit ...string) string {
 
 func (s *script) expires(args []string) string {
 	const margin, forever = time.Minute, 3 * 366 * 24 * time.Hour
-	fork, ttl, delay := s.Fork(), s.duration(args[1]), time.Hour
+	fork := s.Fork()
+	ttl := s.duration(args[1])
+	delay := time.Hour
 	if len(args) > 2 {
 		delay = s.duration(args[2])
 	}

@@ -17,7 +17,8 @@ func TestAdminFlags_DistrustsDefaultDirOwner(t *testing.T) {
 	// Not parallel: it changes the working directory and the environment.
 	dir := t.TempDir()
 	t.Chdir(dir)
-	data, file := filepath.Join(dir, "data"), servertest.ConfigFile(t, "")
+	data := filepath.Join(dir, "data")
+	file := servertest.ConfigFile(t, "")
 	check := func(flags AdminFlags, want string) {
 		t.Helper()
 		if got, err := flags.namedDataDir(); got != want || err != nil {

@@ -67,22 +67,26 @@ func (c *AuditListCmd) Execute(out io.Writer) error {
 	if c.Limit < 1 {
 		return usage("--limit must be at least 1")
 	}
-	req, entries := httpapi.AuditRequest{AuditLog: c.log(), User: c.User, Case: c.Case}, []httpapi.AuditEntry{}
+	req := httpapi.AuditRequest{AuditLog: c.log(), User: c.User, Case: c.Case}
+	entries := []httpapi.AuditEntry{}
 	for more := true; more; more = req.Cursor != "" && len(entries) < c.Limit {
 		var page httpapi.AuditPage
 		if err := c.call(context.Background(), http.MethodPost, "/admin/audit", req, &page); err != nil {
 			return err
 		}
-		entries, req.Cursor = append(entries, page.Entries...), page.Cursor
+		entries = append(entries, page.Entries...)
+		req.Cursor = page.Cursor
 	}
-	if entries = entries[:min(len(entries), c.Limit)]; c.JSON {
+	entries = entries[:min(len(entries), c.Limit)]
+	if c.JSON {
 		return printJSON(out, httpapi.AuditPage{Entries: entries})
 	}
 	return printTable(out, entries, "no entries", "INDEX\tTIME\tACTOR\tACTION\tSUBJECT\tCASE\tDETAIL", auditRow)
 }
 
 func auditRow(e httpapi.AuditEntry) []string {
-	caseID, detail := "-", printable(e.Detail)
+	caseID := "-"
+	detail := printable(e.Detail)
 	if e.Case != 0 {
 		caseID = fmt.Sprint(e.Case)
 	}

@@ -43,7 +43,8 @@ func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
 	if addr := n.Socket.Addr(socket.Stream); addr != nil {
 		w.TCP = n.Config.URLOf("tcp", addr.String())
 	}
-	if w.KeyReminder = n.Config.KeyReminder(); c.temporary && w.KeyReminder != "" && len(n.Config.Encryption.Holders) == 0 {
+	w.KeyReminder = n.Config.KeyReminder()
+	if c.temporary && w.KeyReminder != "" && len(n.Config.Encryption.Holders) == 0 {
 		w.KeyReminder = "Encryption key: " + n.Config.DefaultKeyFile() + " (deleted on exit; copy it if you keep a backup)"
 	}
 	if c.JSON {

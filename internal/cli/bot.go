@@ -150,7 +150,8 @@ func (c *BotListCmd) Execute(out io.Writer) error {
 		if err := c.call(context.Background(), http.MethodPost, "/admin/bots", httpapi.BotsRequest{Tenant: c.Tenant, Cursor: all.Cursor}, &page); err != nil {
 			return err
 		}
-		all.Bots, all.Cursor = append(all.Bots, page.Bots...), page.Cursor
+		all.Bots = append(all.Bots, page.Bots...)
+		all.Cursor = page.Cursor
 	}
 	slices.SortFunc(all.Bots, func(a, b httpapi.Bot) int { return strings.Compare(a.UserID, b.UserID) })
 	if c.JSON {

@@ -189,7 +189,8 @@ func (c *ClusterCheckCmd) Execute(out io.Writer) (err error) {
 		return err
 	}
 	if c.JSON {
-		err, out = printJSON(out, found), io.Discard
+		err = printJSON(out, found)
+		out = io.Discard
 	}
 	for _, set := range found.BySet() {
 		err = errors.Join(err, printComparison(out, set))

@@ -15,7 +15,8 @@ func TestDeadLetters_ListAndReplay(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startServer(t, dir).Close(t)
-	from, to := entity.Conversation(1, 7), entity.User(1, "ann")
+	from := entity.Conversation(1, 7)
+	to := entity.User(1, "ann")
 	key := entity.Key(binary.BigEndian.AppendUint16(nil, from.Shard())).U32(0)
 	key = append(key, 0, 7) // Kind 0, table of the dead letters.
 	for _, ref := range []entity.Ref{from, to} {

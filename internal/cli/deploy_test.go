@@ -24,7 +24,8 @@ func TestDeploy_NotifiesSystemd(t *testing.T) {
 	must(t, systemd.SetDeadline(time.Now().Add(2*servertest.Timeout)))
 	server := exec.CommandContext(t.Context(), os.Args[0], "serve", "--data-dir="+filepath.Join(t.TempDir(), "data"), "--log-level=error",
 		"--listen-ws=127.0.0.1:0", "--listen-internal=127.0.0.1:0", "--set=storage.min_free_bytes=0")
-	server.Env, server.Stderr = append(os.Environ(), "RUN_AS_KITH=1", "NOTIFY_SOCKET="+socket), os.Stderr
+	server.Env = append(os.Environ(), "RUN_AS_KITH=1", "NOTIFY_SOCKET="+socket)
+	server.Stderr = os.Stderr
 	must(t, server.Start())
 	hears := func(want string) {
 		got := make([]byte, 100)

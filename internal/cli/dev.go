@@ -68,7 +68,8 @@ func (DevCmd) Help() string {
 
 // Run implements `kith dev`.
 func (c *DevCmd) Run() error {
-	c.Profile, c.Portal = config.DevProfile, true
+	c.Profile = config.DevProfile
+	c.Portal = true
 	if c.Behind != "" {
 		return c.runBehindProxy()
 	}
@@ -96,7 +97,8 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 			c.Pace = 10
 		}
 	}
-	switch cfg.ClockSpeed = c.Clock; {
+	cfg.ClockSpeed = c.Clock
+	switch {
 	case c.Clock < 1 || c.Clock > maxClockSpeed:
 		return fmt.Errorf("--clock is %d; it must be from 1 to %d", c.Clock, maxClockSpeed)
 	case c.Clock > 1 && c.Keep:
@@ -136,8 +138,11 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 	}
 	n.Reread = func() (config.Config, error) {
 		again, err := config.Load(c.Flags, os.Environ())
-		again.Mailbox, again.Payments = cfg.Mailbox, cfg.Payments
-		again.DataDir, again.Operator, again.ClockSpeed = cfg.DataDir, cfg.Operator, cfg.ClockSpeed
+		again.Mailbox = cfg.Mailbox
+		again.Payments = cfg.Payments
+		again.DataDir = cfg.DataDir
+		again.Operator = cfg.Operator
+		again.ClockSpeed = cfg.ClockSpeed
 		c.configureModel(&again)
 		model.configure(&again)
 		offerDemoPremium(&again)
@@ -168,7 +173,8 @@ func (c *DevCmd) runDemo(n *server.Node) error {
 func (c *DevCmd) simulateUsers(ctx context.Context, n *server.Node) error {
 	serve := ServeCmd{Flags: c.Flags}
 	if !c.Keep {
-		serve.DataDir, serve.temporary = n.Config.DataDir, true
+		serve.DataDir = n.Config.DataDir
+		serve.temporary = true
 	}
 	welcome := func() error { return serve.printBanner(os.Stdout, n) }
 	if c.Logs != "" {
@@ -212,7 +218,8 @@ const demoPremiumPrice = 499
 func offerDemoPremium(c *config.Config) {
 	for name, t := range c.Tenants {
 		if !t.Premium.Enabled && t.Premium.StripeSecret == "" && !c.IsPortalTenant(name) {
-			t.Premium.Enabled, t.Premium.Price = true, demoPremiumPrice
+			t.Premium.Enabled = true
+			t.Premium.Price = demoPremiumPrice
 			c.Tenants[name] = t
 		}
 	}

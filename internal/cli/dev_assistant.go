@@ -58,10 +58,12 @@ func (a *fakeAssistant) configure(c *config.Config) {
 		labels := map[string]processors.Label{}
 		maps.Copy(labels, t.Processors)
 		if t.Translator.URL == "" {
-			t.Translator.URL, labels[processors.TranslatorID] = a.url, processors.Label{Name: processors.FakeName}
+			t.Translator.URL = a.url
+			labels[processors.TranslatorID] = processors.Label{Name: processors.FakeName}
 		}
 		if t.Transcriber.URL == "" {
-			t.Transcriber.URL, labels[processors.TranscriberID] = a.url, processors.Label{Name: processors.FakeName}
+			t.Transcriber.URL = a.url
+			labels[processors.TranscriberID] = processors.Label{Name: processors.FakeName}
 		}
 		t.Processors = labels
 		c.Tenants[name] = t

@@ -15,8 +15,10 @@ func TestDev_AddsAssistantUnlessConfigured(t *testing.T) {
 	model, err := startFakeAssistant()
 	must(t, err)
 	defer func() { must(t, model.stop()) }()
-	none, own := config.Config{}, config.Config{Assistants: map[string]assistants.Config{"ask": {}}}
-	if model.configure(&own); len(own.Assistants) != 1 || own.Assistants["ask"].URL != "" {
+	none := config.Config{}
+	own := config.Config{Assistants: map[string]assistants.Config{"ask": {}}}
+	model.configure(&own)
+	if len(own.Assistants) != 1 || own.Assistants["ask"].URL != "" {
 		t.Errorf("the assistants are %v, want only the configured one", own.Assistants)
 	}
 	model.configure(&none)

@@ -105,7 +105,8 @@ func checkDemoViews(t *testing.T, ctx context.Context, reader *client.Client, li
 		t.Fatal("the chat list has no channel")
 	}
 	channel := list.Dialogs[i].ConversationId
-	req, views := &pb.ViewsRequest{ConversationId: channel}, &pb.ViewsResponse{}
+	req := &pb.ViewsRequest{ConversationId: channel}
+	views := &pb.ViewsResponse{}
 	page := &pb.HistoryResponse{}
 	must(t, reader.Call(ctx, "Messages.History", &pb.HistoryRequest{ConversationId: channel}, page))
 	for _, e := range page.Events {
@@ -170,7 +171,8 @@ func TestDemo_UsersAnswerVisitors(t *testing.T) {
 		}
 	}
 	servertest.Eventually(t, "lev sees that ann is online", func() bool {
-		if s.MustCall(t, "lev", "Dialogs.List", "{}", &list); len(list.Dialogs) == 0 {
+		s.MustCall(t, "lev", "Dialogs.List", "{}", &list)
+		if len(list.Dialogs) == 0 {
 			return false
 		}
 		people, err := s.Call("lev", "People.Get", fmt.Sprintf(`{"user_ids":["ann"],"conversation_id":%s}`, list.Dialogs[0].ID))

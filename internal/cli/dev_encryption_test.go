@@ -36,7 +36,8 @@ func TestDemo_UsersAnswerInEncryptedChats(t *testing.T) {
 		wantAnswer(t, ann, ann.Conversations()[0])
 		secret, err := ann.StartSecretChat("lev")
 		must(t, err)
-		if wantAnswer(t, ann, secret); !secret.Messages()[0].Read {
+		wantAnswer(t, ann, secret)
+		if !secret.Messages()[0].Read {
 			t.Error("lev has answered without a read receipt")
 		}
 		stop()

@@ -138,7 +138,8 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 			return nil, err
 		}
 		for d.pollStatus(ctx); !d.node(i).ready; d.pollStatus(ctx) {
-			if time.Sleep(devPoll / 5); d.node(i).process == nil {
+			time.Sleep(devPoll / 5)
+			if d.node(i).process == nil {
 				log, err := os.ReadFile(filepath.Join(d.dir, d.name(i)+".log"))
 				return nil, errors.Join(fmt.Errorf("%s exited:\n%s", d.name(i), log), err)
 			}
@@ -195,7 +196,8 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 		"--set", "payments.fake_url="+d.cfg.Payments.FakeURL)...)
 	cmd.Args[0], cmd.Env, cmd.Stderr, cmd.SysProcAttr = os.Args[0], append(os.Environ(), environ...), log, &syscall.SysProcAttr{Setpgid: true}
 	if i >= d.nodeCount {
-		cmd.Args, cmd.Env = append(cmd.Args, "--as-gateway"), append(cmd.Env, "KITH_CLUSTER__JOIN="+d.gatewayJoin)
+		cmd.Args = append(cmd.Args, "--as-gateway")
+		cmd.Env = append(cmd.Env, "KITH_CLUSTER__JOIN="+d.gatewayJoin)
 	}
 	_, inErr := cmd.StdinPipe()
 	out, err := cmd.StdoutPipe()
@@ -227,11 +229,13 @@ func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
 	fromReady := false
 	for i := range len(d.nodes) {
 		ctx, cancel := context.WithTimeout(ctx, 4*devPoll)
-		admin, ready := d.adminFlags(i), false
+		admin := d.adminFlags(i)
+		ready := false
 		if admin.Addr != "" {
 			ready = isReady(ctx, admin.Addr)
 			if its := (cluster.Status{}); i < d.nodeCount && (ready && !fromReady || s.Node == "") && admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
-				s, fromReady = its, ready
+				s = its
+				fromReady = ready
 			}
 		}
 		cancel()
@@ -295,13 +299,18 @@ func setColumn(s cluster.Status, name string) string {
 }
 
 func (d *devCluster) statusTable(s cluster.Status) string {
-	p, text := paletteFor(d.out), "\n"
+	p := paletteFor(d.out)
+	text := "\n"
 	width := len(d.name(len(d.nodes) - 1))
 	for i := range len(d.nodes) {
-		n, state, colour, more := d.node(i), "follower", green, ""
+		n := d.node(i)
+		state := "follower"
+		colour := green
+		more := ""
 		switch {
 		case n.process == nil:
-			if state, colour = "down", magenta; i < d.nodeCount && s.Spare > 0 {
+			state, colour = "down", magenta
+			if i < d.nodeCount && s.Spare > 0 {
 				s.Verdict = "The other nodes have not detected the failure yet."
 			}
 		case !n.ready:
@@ -309,7 +318,8 @@ func (d *devCluster) statusTable(s cluster.Status) string {
 		case i >= d.nodeCount:
 			state = "ready"
 		case leads(s, d.name(i)):
-			state, colour = "leader", bold+";"+green
+			state = "leader"
+			colour = bold + ";" + green
 		}
 		for _, seen := range s.AllNodes() {
 			if seen.Name == d.name(i) && n.ready {
@@ -336,7 +346,8 @@ func (d *devCluster) statusTable(s cluster.Status) string {
 func (d *devCluster) show(lines, board string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	switch board = cmp.Or(board, d.board); {
+	board = cmp.Or(board, d.board)
+	switch {
 	case lines == "" && board == d.board:
 	case onTerminal(d.out): // Disable line wrapping so that the table's height is known when erasing it.
 		fmt.Fprint(d.out, "\r", strings.Repeat("\x1b[A", strings.Count(d.board, "\n")), "\x1b[J", lines, "\x1b[?7l", board, "\x1b[?7h")

@@ -33,7 +33,8 @@ func testDevNodes(t *testing.T, gateways string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 4*servertest.Timeout)
 	defer cancel()
 	dev := exec.CommandContext(ctx, os.Args[0], "dev", "--nodes=3", gateways, "--listen-ws=127.0.0.1:0", "--set=storage.min_free_bytes=0")
-	dev.Env, dev.Stderr = append(os.Environ(), "RUN_AS_KITH=1", "TMPDIR="+t.TempDir()), os.Stderr
+	dev.Env = append(os.Environ(), "RUN_AS_KITH=1", "TMPDIR="+t.TempDir())
+	dev.Stderr = os.Stderr
 	keys, err := dev.StdinPipe()
 	must(t, err)
 	out, err := dev.StdoutPipe()

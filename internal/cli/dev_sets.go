@@ -41,10 +41,15 @@ func (d *devCluster) startS3(ctx context.Context, program string) error {
 	if err != nil {
 		return err
 	}
-	address, secret, dir := free.Addr().String(), rand.Text(), filepath.Join(d.dir, "s3")
-	buckets, attributes, secretFile := filepath.Join(dir, "buckets"), filepath.Join(dir, "attributes"), filepath.Join(dir, "secret")
+	address := free.Addr().String()
+	secret := rand.Text()
+	dir := filepath.Join(d.dir, "s3")
+	buckets := filepath.Join(dir, "buckets")
+	attributes := filepath.Join(dir, "attributes")
+	secretFile := filepath.Join(dir, "secret")
 	cmd := exec.CommandContext(ctx, program, "--quiet", "--keep-alive", "--port", address, "posix", "--sidecar", attributes, buckets)
-	cmd.Env, cmd.Stderr = []string{"ROOT_ACCESS_KEY=kith", "ROOT_SECRET_KEY=" + secret}, os.Stderr
+	cmd.Env = []string{"ROOT_ACCESS_KEY=kith", "ROOT_SECRET_KEY=" + secret}
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = childAttributes()
 	if err := errors.Join(free.Close(), os.MkdirAll(filepath.Join(buckets, "kith"), 0o700), os.Mkdir(attributes, 0o700),
 		os.WriteFile(secretFile, []byte(secret), 0o600), cmd.Start()); err != nil {

@@ -86,7 +86,8 @@ func (c *EncryptionRotateCmd) Execute(out io.Writer) error {
 		time.Sleep(rotationPoll)
 		status, err = c.request("", httpapi.EncryptionRequest{})
 	}
-	if shown.clear(); err != nil {
+	shown.clear()
+	if err != nil {
 		return err
 	}
 	if status.Rotating {
@@ -166,7 +167,8 @@ func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.Encryp
 	holdersErr := printTable(out, s.Holders, "", "NAME\tSTATUS\tTYPE\tLOCATION", func(h httpapi.KeyHolder) []string {
 		state := "available"
 		if h.IsFailing() {
-			state, warnings = "unavailable", append(warnings, "The key holder "+h.Name+" is unavailable: "+h.Error)
+			state = "unavailable"
+			warnings = append(warnings, "The key holder "+h.Name+" is unavailable: "+h.Error)
 		} else if h.Error != "" {
 			state = "offline"
 		}

@@ -59,7 +59,8 @@ func (s *testServer) wantPrivacyText(t *testing.T, part string) {
 func TestEncryptionRewrap_AppliesCurrentConfiguration(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	rewrap, original := &EncryptionRewrapCmd{s.encryptionFlags()}, s.Config.KeyHolders()
+	rewrap := &EncryptionRewrapCmd{s.encryptionFlags()}
+	original := s.Config.KeyHolders()
 	s.wantPrivacyText(t, "key on the same disk")
 
 	s.configureHolders(t, scriptHolder("broken", "[ $0 = wrap ] || exit 1"))
@@ -71,7 +72,8 @@ func TestEncryptionRewrap_AppliesCurrentConfiguration(t *testing.T) {
 	s.Reload()
 	wantText(t, fmt.Sprint(s.Notices()), "Run kith encryption rewrap")
 	s.wantPrivacyText(t, "key on the same disk")
-	exposed, moved := s.DB.Keys().Active().ID, filepath.Join(t.TempDir(), "old.key")
+	exposed := s.DB.Keys().Active().ID
+	moved := filepath.Join(t.TempDir(), "old.key")
 	wantText(t, outputOf(t, rewrap), "Move the previous key")
 	s.wantPrivacyText(t, "key on the same disk")
 	must(t, os.Rename(s.Config.DefaultKeyFile(), moved))
@@ -98,7 +100,9 @@ func TestEncryptionRewrap_AppliesCurrentConfiguration(t *testing.T) {
 
 func TestEncryptionStatus_ReportsLostHolders(t *testing.T) {
 	t.Parallel()
-	s, dir, text := startServer(t, t.TempDir()), t.TempDir(), "encryption.threshold = 2\n"
+	s := startServer(t, t.TempDir())
+	dir := t.TempDir()
+	text := "encryption.threshold = 2\n"
 	for _, name := range []string{"a", "b", "safe"} {
 		keygen := &EncryptionKeygenCmd{Path: filepath.Join(dir, name)}
 		must(t, keygen.Execute(io.Discard))
@@ -145,7 +149,8 @@ func TestEncryption_DisclosesUnconvertedFiles(t *testing.T) {
 	servertest.Eventually(t, "the console warns", warns)
 	s.wantPrivacyText(t, "some older files")
 	wantText(t, outputOf(t, &BackupCmd{AdminFlags: s.adminFlags()}), "kith files check --encrypt")
-	if outputOf(t, &FilesCheckCmd{AdminFlags: s.adminFlags(), Encrypt: true}); warns() {
+	outputOf(t, &FilesCheckCmd{AdminFlags: s.adminFlags(), Encrypt: true})
+	if warns() {
 		t.Error("the console still warns after the conversion")
 	}
 }
@@ -153,7 +158,8 @@ func TestEncryption_DisclosesUnconvertedFiles(t *testing.T) {
 func TestEncryptionRotate_KeepsOldKeyAfterFailure(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "search=false")
-	rotate, secret := &EncryptionRotateCmd{s.encryptionFlags()}, filepath.Join(s.Dir, datadir.Keys, "demo.key")
+	rotate := &EncryptionRotateCmd{s.encryptionFlags()}
+	secret := filepath.Join(s.Dir, datadir.Keys, "demo.key")
 	must(t, os.Chmod(secret, 0o666)) // The server refuses to read it.
 	servertest.WantError(t, "rotate", rotate.Execute(io.Discard), "demo.key")
 	wantText(t, fmt.Sprint(s.Notices()), "rotation has not finished")
@@ -197,7 +203,8 @@ func TestEncryptionRotate_ResumesAfterKill(t *testing.T) {
 	}
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	chat, original := s.OpenDirect(t), s.DB.Keys().Active().ID
+	chat := s.OpenDirect(t)
+	original := s.DB.Keys().Active().ID
 	token, err := s.UserToken("ann")
 	must(t, err)
 	want := s.History(t, chat)

@@ -45,7 +45,8 @@ func (c *ExportCmd) Run() error { return c.Execute(os.Stdout) }
 func (c *ExportCmd) Execute(out io.Writer) (err error) {
 	path := c.Path
 	if path == "" {
-		if path = c.User + ".zip"; !safeName(c.User) {
+		path = c.User + ".zip"
+		if !safeName(c.User) {
 			return usage("specify an output file: this user ID is not a safe file name")
 		}
 	}

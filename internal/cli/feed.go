@@ -167,7 +167,8 @@ func (r *logReplay) join(nick string) (*client.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", nick, err)
 	}
-	r.present[nick], r.people[nick] = c, true
+	r.present[nick] = c
+	r.people[nick] = true
 	r.moves++
 	req := &pb.JoinRequest{ConversationId: r.group, RequestId: fmt.Sprintf("%s-join-%d", r.run, r.moves)}
 	return c, r.call(c, "Groups.Join", req, &pb.JoinResponse{})
@@ -203,7 +204,8 @@ func (r *logReplay) progress(last bool) {
 
 // compare verifies that the group's history matches the messages sent.
 func (r *logReplay) compare() error {
-	after, n := uint64(0), 0
+	after := uint64(0)
+	n := 0
 	for more := true; more; {
 		page := &pb.HistoryResponse{}
 		req := &pb.HistoryRequest{ConversationId: r.group, Where: &pb.HistoryRequest_After{After: after}, Limit: feedPage}
@@ -214,7 +216,8 @@ func (r *logReplay) compare() error {
 			if err := r.compareMessage(n, e); err != nil {
 				return err
 			}
-			after, n = e.Seq, n+1
+			after = e.Seq
+			n = n + 1
 		}
 		more = page.MoreAfter && len(page.Events) > 0
 	}

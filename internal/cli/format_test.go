@@ -51,14 +51,22 @@ func TestOldFormat_IsRefusedAndLeftUntouched(t *testing.T) {
 	s.OpenDirect(t)
 	s.Close(t)
 	downgradeFormat(t, filepath.Join(s.Dir, datadir.Store))
-	before, dest := hashTree(t, s.Dir), t.TempDir()
+	before := hashTree(t, s.Dir)
+	dest := t.TempDir()
 	restore := func(c RestoreCmd) func() error {
-		c.Src, c.Dest = s.Dir, dest
+		c.Src = s.Dir
+		c.Dest = dest
 		return func() error { return c.Execute(io.Discard, io.Discard) }
 	}
 	for name, run := range map[string]func() error{
-		"server":              func() error { _, err := tryStartServer(t, s.Dir); return err },
-		"cluster node":        func() error { _, err := servertest.StartNode(t, s.Dir, "a"); return err },
+		"server": func() error {
+			_, err := tryStartServer(t, s.Dir)
+			return err
+		},
+		"cluster node": func() error {
+			_, err := servertest.StartNode(t, s.Dir, "a")
+			return err
+		},
 		"restore":             restore(RestoreCmd{}),
 		"restore --no-verify": restore(RestoreCmd{NoVerify: true}),
 		"restore --salvage":   restore(RestoreCmd{Salvage: true}),

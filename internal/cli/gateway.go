@@ -47,7 +47,8 @@ func (c *GatewayCmd) Run() error {
 	defer signal.Stop(signals)
 	starting, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err = g.Start(starting)
-	if stop(); err == nil {
+	stop()
+	if err == nil {
 		err = c.printBanner(os.Stdout, g)
 	}
 	if errors.Is(err, context.Canceled) {

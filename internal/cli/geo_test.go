@@ -31,13 +31,15 @@ func TestGeoAreas_ServerUsesCustomMap(t *testing.T) {
 		s := startServer(t, t.TempDir(), settings...)
 		var shown struct{ Area string }
 		s.MustCall(t, "ann", "Consents.Give", `{"purpose": "nearby", "version": 1}`, &shown)
-		if s.MustCall(t, "ann", "Nearby.Show", `{"cell": "`+farm+`"}`, &shown); shown.Area != want {
+		s.MustCall(t, "ann", "Nearby.Show", `{"cell": "`+farm+`"}`, &shown)
+		if shown.Area != want {
 			t.Errorf("with %v she is shown in %s, want %s", settings, shown.Area, want)
 		}
 	}
 
 	must(t, os.WriteFile(c.Census, []byte("900 38.6 -99.2\n"), 0o600))
-	if c.Check = true; !strings.Contains(c.Execute(&out).Error(), "fails the minimum population check") {
+	c.Check = true
+	if !strings.Contains(c.Execute(&out).Error(), "fails the minimum population check") {
 		t.Error("the map passes although the town has shrunk")
 	}
 	must(t, os.Truncate(c.Map, 1000))
@@ -59,7 +61,9 @@ func TestGeoAreas_GridMapKeepsMinimumPopulation(t *testing.T) {
 		return geo.Point{Lat: lat, Lng: 20 + (x*cos-y*sin)/111.195/math.Cos(lat*math.Pi/180)}
 	}
 	for name, land := range map[string]struct{ people, houses int }{"evenly": {1100, 100}, "in villages": {400, 1}, "in towers": {9000, 1}} {
-		r, truth, lines := rand.New(rand.NewPCG(1, 1)), map[geo.Area]int{}, ""
+		r := rand.New(rand.NewPCG(1, 1))
+		truth := map[geo.Area]int{}
+		lines := ""
 		for i := range 30 * 30 {
 			x, y := float64(i/30), float64(i%30)
 			lines += fmt.Sprintln(land.people, at(x, y).Lat, at(x, y).Lng)
@@ -73,7 +77,9 @@ func TestGeoAreas_GridMapKeepsMinimumPopulation(t *testing.T) {
 		must(t, c.Execute(io.Discard))
 		m, err := config.ReadAreas(c.Map)
 		must(t, err)
-		people, small, broken := map[geo.Area]int{}, 0, 0
+		people := map[geo.Area]int{}
+		small := 0
+		broken := 0
 		for cell, n := range truth {
 			people[m.PublicArea(cell)] += n
 		}
@@ -82,7 +88,8 @@ func TestGeoAreas_GridMapKeepsMinimumPopulation(t *testing.T) {
 		}
 		for a, n := range people {
 			if a.Res() > geo.Coarsest {
-				if small++; n < geo.MinResidents {
+				small++
+				if n < geo.MinResidents {
 					broken++
 				}
 			}
@@ -94,7 +101,8 @@ func TestGeoAreas_GridMapKeepsMinimumPopulation(t *testing.T) {
 		// This map takes the people of each square to live at its centre.
 		c.Towns = true
 		must(t, c.Execute(io.Discard))
-		if c.Towns, c.Check = false, true; land.people > geo.MinResidents && c.Execute(io.Discard) == nil {
+		c.Towns, c.Check = false, true
+		if land.people > geo.MinResidents && c.Execute(io.Discard) == nil {
 			t.Errorf("if people live %s, the check passes areas that are smaller than a square", name)
 		}
 	}

@@ -77,7 +77,9 @@ func (c *InitCmd) Execute(in io.Reader, out io.Writer) error {
 	if err := c.write(); err != nil {
 		return err
 	}
-	start, proxy, flag := "systemctl enable --now kith (in Compose: docker compose up -d)", "", ""
+	start := "systemctl enable --now kith (in Compose: docker compose up -d)"
+	proxy := ""
+	flag := ""
 	if c.File != systemConfigFile {
 		flag = " -c " + shellQuote(c.File)
 		start = "kith serve" + flag
@@ -146,7 +148,10 @@ func (c *InitCmd) askMail(p *prompter) {
 		c.MailServer += ":" + submissionPort
 	}
 	p.ask(&c.MailFrom, question{"mail-from", "Sender", "Enter an email address that this server lets you send from.", "noreply@" + c.Domain,
-		func(s string) bool { _, err := mail.ParseAddress(s); return err == nil }})
+		func(s string) bool {
+			_, err := mail.ParseAddress(s)
+			return err == nil
+		}})
 	p.ask(&c.MailUser, question{"mail-user", "SMTP user", "Enter the user name for the mail server.", none, func(string) bool { return true }})
 	if c.MailUser != none {
 		c.MailPassword = p.askPassword("SMTP password")

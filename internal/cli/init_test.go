@@ -28,7 +28,8 @@ func TestInit_WritesAnswers(t *testing.T) {
 	must(t, runInit(c, "https://chat.example.com", "Chat.Example.com", "", "dev", "baba", "smtp.example.com", "", "codes", password))
 	cfg, err := config.Load(config.Flags{File: c.File}, nil)
 	must(t, err)
-	got, want := cfg.Tenants["main"], signin.Mail{Server: "smtp.example.com:587", From: "noreply@chat.example.com", User: "codes", Password: password}
+	got := cfg.Tenants["main"]
+	want := signin.Mail{Server: "smtp.example.com:587", From: "noreply@chat.example.com", User: "codes", Password: password}
 	if got.SignIn.Mail != want || got.Profile != "baba" || cfg.TLS.Name() != "chat.example.com" {
 		t.Errorf("unexpected configuration:\n%s", servertest.ReadFile(t, c.File))
 	}
@@ -74,7 +75,8 @@ func TestInit_ChangesNothingOnError(t *testing.T) {
 
 func TestInit_KeepsExistingKey(t *testing.T) {
 	t.Parallel()
-	c, key := newInitCmd(t.TempDir()), strings.Repeat("ab", 32)
+	c := newInitCmd(t.TempDir())
+	key := strings.Repeat("ab", 32)
 	must(t, os.WriteFile(c.KeyFile(), []byte(key), 0o600))
 	must(t, runInit(c, "chat.example.com", "", "", ""))
 	if string(servertest.ReadFile(t, c.KeyFile())) != key {

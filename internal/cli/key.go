@@ -116,7 +116,8 @@ func (f *KeyFlags) Execute(out io.Writer, req httpapi.KeysRequest, span string) 
 	if span != "" && (!ok || life < time.Second || life.Seconds() > math.MaxUint32) {
 		return usage(span + " is not a valid duration; use a value such as 30m, 24h or 90d")
 	}
-	req.Tenant, req.Seconds = f.Tenant, uint32(life.Seconds())
+	req.Tenant = f.Tenant
+	req.Seconds = uint32(life.Seconds())
 	var all httpapi.Keys
 	switch err := f.call(context.Background(), http.MethodPost, "/admin/keys", req, &all); {
 	case err != nil:

@@ -190,7 +190,8 @@ func (c *LoadDirectCmd) Run() error {
 	if err = cmp.Or(err, c.allow(&c.loadFlags)); err != nil {
 		return err
 	}
-	plan.Users, plan.Encrypted = c.Users, c.Encrypted
+	plan.Users = c.Users
+	plan.Encrypted = c.Encrypted
 	all, err := c.processes(&c.loadFlags)
 	switch {
 	case err != nil:
@@ -439,9 +440,13 @@ func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadt
 	case f.Warmup < 0:
 		return usage("--warmup must not be negative")
 	}
-	plan.Warmup, plan.Dir, plan.InMemory, plan.CacheBytes = f.Warmup, f.Dir, f.InMemory, cache
+	plan.Warmup = f.Warmup
+	plan.Dir = f.Dir
+	plan.InMemory = f.InMemory
+	plan.CacheBytes = cache
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
-	if plan.Profile = f.Profile; !f.InMemory {
+	plan.Profile = f.Profile
+	if !f.InMemory {
 		f.store = cmp.Or(f.Dir, os.TempDir())
 	}
 	return f.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
@@ -484,7 +489,9 @@ func echoLoad(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, er
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, child.Stop()) }()
-	p.Kind, p.Codec, p.Profile = "echo", simclient.Echo{}, ""
+	p.Kind = "echo"
+	p.Codec = simclient.Echo{}
+	p.Profile = ""
 	p.Watch(ctx, &child.Server)
 	report, err = loadtest.Direct(ctx, &child.Server, p)
 	return report, child.Diagnose(ctx, err)
@@ -499,7 +506,8 @@ type loadRun func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*lo
 // measure runs plan against a running server or, with --spawn, against a new server configured with
 // settings (KEY=VALUE).
 func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, settings ...string) error {
-	if plan.Profile = c.Profile; c.Raw {
+	plan.Profile = c.Profile
+	if c.Raw {
 		plan.Codec = simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}, Raw: true}
 	}
 	if c.Spawn {
@@ -555,7 +563,9 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		}
 		p.Watch(ctx, server)
 		if report, err = run(ctx, server, p); report != nil && (c.nodes > 1 || c.sets > 1 || c.gateways > 0) {
-			report.Parameters.Nodes, report.Parameters.Sets, report.Parameters.Gateways = c.nodes, c.sets, c.gateways
+			report.Parameters.Nodes = c.nodes
+			report.Parameters.Sets = c.sets
+			report.Parameters.Gateways = c.gateways
 		}
 		return report, server.Diagnose(ctx, err)
 	})
@@ -603,12 +613,14 @@ func (c *loadFlags) runningNodes() (*loadtest.Server, error) {
 	var nodes []*loadtest.Server
 	for i, addr := range addrs {
 		one := *c
-		one.Addr, one.Internal = addr, internals[i%len(internals)]
+		one.Addr = addr
+		one.Internal = internals[i%len(internals)]
 		node, err := one.running()
 		if err != nil {
 			return nil, err
 		}
-		if nodes = append(nodes, node); i > 0 {
+		nodes = append(nodes, node)
+		if i > 0 {
 			nodes[0].Others = nodes[1:]
 		}
 	}
@@ -621,7 +633,9 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	at, webSocket, internal := c.Addr, c.Addr, c.Internal
+	at := c.Addr
+	webSocket := c.Addr
+	internal := c.Internal
 	if c.Addr == "" {
 		at = cfg.Listen.WS
 		if internal == "" {
@@ -644,8 +658,10 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	}
 	s := &loadtest.Server{Address: at, TLS: c.TLS, DataDir: cfg.DataDir, URL: "ws://" + webSocket + wire.SocketPath}
 	web := cmp.Or(c.Addr, cfg.Listen.ForHTTP())
-	if s.HTTP = "http://" + web; c.TLS {
-		s.URL, s.HTTP = "wss://"+webSocket+wire.SocketPath, "https://"+web
+	s.HTTP = "http://" + web
+	if c.TLS {
+		s.URL = "wss://" + webSocket + wire.SocketPath
+		s.HTTP = "https://" + web
 	}
 	if internal != "" {
 		s.Internal = "http://" + internal

@@ -49,7 +49,8 @@ func findCapacity(ctx context.Context, out io.Writer, plan loadtest.Plan, run pl
 	case plan.Objective == nil:
 		return nil, usage("specify an SLO, such as --slo 'p99<50ms,lost=0'")
 	}
-	plan.Rate, plan.Hasty = cmp.Or(plan.Rate, firstRate), true
+	plan.Rate = cmp.Or(plan.Rate, firstRate)
+	plan.Hasty = true
 	fmt.Fprintf(out, "kith load capacity %v for %v\n", plan, plan.Objective)
 	var best *loadtest.Report
 	var limit error // why the most recent failing rate failed

@@ -25,7 +25,8 @@ func TestLoadNodes_SurvivesNodeLoss(t *testing.T) {
 	text, err := os.ReadFile(direct.JSON)
 	must(t, err)
 	r := &loadtest.Report{}
-	if must(t, json.Unmarshal(text, r)); r.Parameters.Nodes != 3 {
+	must(t, json.Unmarshal(text, r))
+	if r.Parameters.Nodes != 3 {
 		t.Errorf("the report has %d nodes, want 3", r.Parameters.Nodes)
 	}
 
@@ -33,7 +34,8 @@ func TestLoadNodes_SurvivesNodeLoss(t *testing.T) {
 	must(t, err)
 	plan, err := direct.plan("steady")
 	must(t, err)
-	plan.Users, plan.Pace = 16, 2*time.Millisecond
+	plan.Users = 16
+	plan.Pace = 2 * time.Millisecond
 	load, _, err := loadtest.StartBackground(t.Context(), server, plan)
 	must(t, err)
 	for i := range 40 {
@@ -44,7 +46,8 @@ func TestLoadNodes_SurvivesNodeLoss(t *testing.T) {
 		must(t, err)
 	}
 	r, err = load.End(t.Context())
-	if must(t, err); r.Moves.Ended == 0 {
+	must(t, err)
+	if r.Moves.Ended == 0 {
 		t.Errorf("the moves are %+v, want some after ended connections", r.Moves)
 	}
 }
@@ -60,7 +63,8 @@ func TestLoadNodes_WarnsOfPartialUsage(t *testing.T) {
 	text, err := os.ReadFile(direct.JSON)
 	must(t, err)
 	r := &loadtest.Report{}
-	if must(t, json.Unmarshal(text, r)); r.Parameters.Nodes != 3 || !strings.Contains(string(text), "only 1 of the cluster's 3 nodes") {
+	must(t, json.Unmarshal(text, r))
+	if r.Parameters.Nodes != 3 || !strings.Contains(string(text), "only 1 of the cluster's 3 nodes") {
 		t.Errorf("the report has %d nodes, and warns %q", r.Parameters.Nodes, r.Warnings)
 	}
 	if r.Fsyncs != nil && *r.Fsyncs < r.Acked/20 { // Two messages at most are in one entry.

@@ -44,7 +44,8 @@ func (c *LoadConnectCmd) Run() error {
 // recipients.
 func (f messageFlags) openPlan(kind string, away time.Duration) (loadtest.Plan, error) {
 	plan, err := f.plan(kind)
-	if plan.Away = away; err == nil && (f.Rate < 1 || away < 0) {
+	plan.Away = away
+	if err == nil && (f.Rate < 1 || away < 0) {
 		return plan, usage(fmt.Sprintf("--rate must be at least 1 because the %s test has no closed loop, and --away must not be negative", kind))
 	}
 	return plan, err
@@ -156,9 +157,13 @@ func (c *LoadDayCmd) Run() error {
 	if fine := min(c.Reads, c.Typing, c.History) >= 0 && max(c.Reads, c.Typing, c.History) <= maxPerMessage; !fine {
 		return usage(fmt.Sprintf("--reads, --typing and --history must be from 0 to %d", maxPerMessage))
 	}
-	plan.Members, plan.Reads, plan.Typing, plan.History = c.Members, c.Reads, c.Typing, c.History
+	plan.Members = c.Members
+	plan.Reads = c.Reads
+	plan.Typing = c.Typing
+	plan.History = c.History
 	if c.Overload {
-		plan.Overload, plan.InFlight = true, 1
+		plan.Overload = true
+		plan.InFlight = 1
 	}
 	return c.measure(plan, c.Users, loadtest.Day)
 }

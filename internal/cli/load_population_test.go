@@ -17,11 +17,14 @@ func runShortLoad(t *testing.T, server *loadtest.Server, scenario string, run lo
 	t.Helper()
 	plan, err := planOf(scenario, flags...)
 	must(t, err)
-	plan.Warmup, plan.Duration = 0, min(plan.Duration, 300*time.Millisecond)
+	plan.Warmup = 0
+	plan.Duration = min(plan.Duration, 300*time.Millisecond)
 	r, err := run(t.Context(), server, plan)
 	// On a machine that is too busy for the rate, the load is late, or nobody has their answers and may leave.
 	for plan.Rate > 1 && (exit.Of(err) == exit.Process || err == nil && !hasFigure(r, "returns")) {
-		plan.Rate, plan.Churn, plan.Duration = plan.Rate/2, (plan.Churn+1)/2, 2*plan.Duration
+		plan.Rate = plan.Rate / 2
+		plan.Churn = (plan.Churn + 1) / 2
+		plan.Duration = 2 * plan.Duration
 		r, err = run(t.Context(), server, plan)
 	}
 	must(t, err)
@@ -70,7 +73,8 @@ func rejectingProxy(t *testing.T, to string, from, through int) string {
 	var all sync.WaitGroup
 	pass := func(a, b net.Conn) {
 		_, _ = io.Copy(a, b) // Each end is a usual one.
-		_, _ = a.Close(), b.Close()
+		_ = a.Close()
+		_ = b.Close()
 	}
 	all.Go(func() { // Until the listener is closed.
 		for n := 1; ; n++ {
@@ -86,7 +90,10 @@ func rejectingProxy(t *testing.T, to string, from, through int) string {
 			}
 		}
 	})
-	t.Cleanup(func() { must(t, ln.Close()); all.Wait() })
+	t.Cleanup(func() {
+		must(t, ln.Close())
+		all.Wait()
+	})
 	return ln.Addr().String()
 }
 
@@ -104,8 +111,12 @@ func TestLoadStorm_RecoversAfterRefusedConnections(t *testing.T) {
 
 func TestLoadConnect_RestartsBeforeEachRound(t *testing.T) {
 	t.Parallel()
-	server, restarts := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t), 0
-	server.Restart = func(context.Context) error { restarts++; return nil }
+	server := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t)
+	restarts := 0
+	server.Restart = func(context.Context) error {
+		restarts++
+		return nil
+	}
 	figure := runShortLoad(t, server, "connect", loadtest.Connect, "--users=5", "--dialogs=4", "--rounds=2")
 	if figure("logins") != 10 || figure("returns") != 10 || figure("return_p99") == 0 || restarts != 2 {
 		t.Errorf("%v logins and %v returns after %d restarts, want 10, 10 and 2", figure("logins"), figure("returns"), restarts)

@@ -85,7 +85,8 @@ func (c *reportFlags) recorded(ctx context.Context, p loadtest.Plan, run planRun
 		p.Progress.Out = os.Stderr
 	}
 	report, err := run(ctx, p)
-	if p.Progress.Recorder.Finish(report); report != nil {
+	p.Progress.Recorder.Finish(report)
+	if report != nil {
 		report.AddContext(c.flags, c.store)
 	}
 	return report, err

@@ -31,7 +31,8 @@ func TestLoadResults_SaveShowAndDiff(t *testing.T) {
 		t.Skip("slow")
 	}
 	t.Parallel()
-	s, a := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "a")
+	s := startServer(t, t.TempDir())
+	a := filepath.Join(t.TempDir(), "a")
 	lacking := strings.Fields("rate p99 server_cores memory heap gc_rate gc_pause fsync_rate fsync_time calls_waiting tells_waiting connections")
 	for seconds := 2; len(lacking) > 0; seconds *= 2 { // A starved machine may skip seconds.
 		if seconds > 32 {

@@ -53,7 +53,8 @@ func (c scenarioArgs) run(instead runner) error {
 		return usage(fmt.Sprintf("%v; see kith load %s --help", err, s.Load))
 	}
 	flags := reportingOf(parsed.Selected())
-	flags.instead, flags.flags = instead, append(flags.flags, result.Setting{Name: "scenario", Value: s.Name})
+	flags.instead = instead
+	flags.flags = append(flags.flags, result.Setting{Name: "scenario", Value: s.Name})
 	if err = parsed.Run(); ExitCode(err) == exitUsage {
 		return fmt.Errorf("scenario %s: %w", s.Name, err)
 	}

@@ -97,7 +97,8 @@ func (c *LoadSocketsCmd) Run() error {
 	}
 	var set []string
 	if c.Nodes > 1 || c.Gateways > 0 {
-		c.nodes, c.oneAddress = c.Nodes, true
+		c.nodes = c.Nodes
+		c.oneAddress = true
 	}
 	if c.Nodes > 1 && c.Gateways == 0 {
 		// Every node stores all users. Default-sized caches would grow during the test and inflate the
@@ -111,7 +112,9 @@ func (c *LoadSocketsCmd) Run() error {
 			return err
 		}
 		most := min(c.listeners()*evenShare(room, c.listeners()), loadtest.MaxProcesses*loadtest.MaxConnections)
-		if connections, perNode = cmp.Or(connections, most), room; connections > most {
+		connections = cmp.Or(connections, most)
+		perNode = room
+		if connections > most {
 			return exit.Errorf(exit.Machine, "the open file limit restricts %d server processes to %d connections; raise it "+
 				"(ulimit -n) or use more --nodes or --gateways", c.listeners(), most)
 		}
@@ -152,7 +155,8 @@ func (c *loadFlags) capacity() (int, error) {
 		limit = server.MaxGatewayConnections
 	}
 	room, err := limit(cfg)
-	if room -= spareConnections; err == nil && room < 1 {
+	room -= spareConnections
+	if err == nil && room < 1 {
 		return 0, exit.Errorf(exit.Machine, "the open file limit is too low for the server to accept connections; raise it (ulimit -n)")
 	}
 	return room, err

@@ -74,7 +74,8 @@ func formatPolicyReport(report server.PolicyReport, colors palette) string {
 		counts[c.Status]++
 		text := strings.TrimSpace(c.ID + ": " + c.Text + " " + c.Note)
 		for _, f := range c.Problems {
-			f.Check, f.Detail = string(c.Status), text+"\n"+f.Detail
+			f.Check = string(c.Status)
+			f.Detail = text + "\n" + f.Detail
 			problems = append(problems, f)
 		}
 		if status, ok := shownAs[c.Status]; ok && len(c.Problems) == 0 {

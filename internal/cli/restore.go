@@ -304,13 +304,15 @@ func (c *RestoreCmd) restoreFiles(store string, terminal io.Writer) (done httpap
 	if err != nil {
 		return done, err
 	}
-	far, ctx := &progress{out: terminal}, context.Background()
+	far := &progress{out: terminal}
+	ctx := context.Background()
 	defer far.clear()
 	var failed error
 	err = source.List(ctx, func(name string, bytes int64, _ time.Time) bool {
 		switch _, err := mirror.Add(ctx, name); {
 		case err == nil:
-			done.Objects, done.Bytes = done.Objects+1, done.Bytes+bytes
+			done.Objects = done.Objects + 1
+			done.Bytes = done.Bytes + bytes
 		case c.Salvage && unreadable(source, name, bytes):
 			done.Lost++
 		default:

@@ -137,7 +137,9 @@ func TestRestore_NeedsOnlyTheSavedKey(t *testing.T) {
 
 func TestRestore_NeedsTwoOfThreeHolders(t *testing.T) {
 	t.Parallel()
-	a, b, c := randomKeyFile(t), randomKeyFile(t), randomKeyFile(t)
+	a := randomKeyFile(t)
+	b := randomKeyFile(t)
+	c := randomKeyFile(t)
 	flags := StoreFlags{Set: []string{"encryption.threshold=2", "encryption.holders.a.file=" + a, "encryption.holders.b.file=" + b, "encryption.holders.c.file=" + c}}
 	f := newBackupFixture(t, flags.Set...)
 	f.Close(t)
@@ -159,7 +161,8 @@ func TestRestore_NeedsTwoOfThreeHolders(t *testing.T) {
 func TestRestore_ExplainsKeyProblems(t *testing.T) {
 	t.Parallel()
 	f := newBackupFixture(t)
-	saved, meta := withKeys(f.saveKey(t)), filepath.Join(f.backup, backup.MetaDir)
+	saved := withKeys(f.saveKey(t))
+	meta := filepath.Join(f.backup, backup.MetaDir)
 	refused := func(keys UnlockFlags, want string) {
 		t.Helper()
 		wantRestoreRefused(t, RestoreCmd{Src: f.backup, UnlockFlags: keys}, want)
@@ -170,7 +173,8 @@ func TestRestore_ExplainsKeyProblems(t *testing.T) {
 	refused(withKeys(filepath.Join(t.TempDir(), "typo")), "typo: no such file")
 	refused(withKeys(randomKeyFile(t)), keyring.ErrWrongKey.Error())
 
-	first, second := filepath.Join(meta, keyring.FileName), filepath.Join(meta, keyring.CopyName)
+	first := filepath.Join(meta, keyring.FileName)
+	second := filepath.Join(meta, keyring.CopyName)
 	must(t, os.Truncate(first, 100))
 	mustRestore(t, RestoreCmd{Src: f.backup, UnlockFlags: saved})
 	must(t, os.Truncate(filepath.Join(meta, "signing-keys"), 50))
@@ -188,10 +192,12 @@ func TestRestore_ExplainsKeyProblems(t *testing.T) {
 
 func TestRestore_KeepsKeysOfDestination(t *testing.T) {
 	t.Parallel()
-	f, other := newBackupFixture(t), startServer(t, t.TempDir())
+	f := newBackupFixture(t)
+	other := startServer(t, t.TempDir())
 	other.Close(t)
 	// Like a server after a rotation and a rewrap, the other one shares no key with the backup.
-	aside, signing := filepath.Join(other.Dir, "..", "old-store"), auth.OwnKeyPath(other.Dir, "demo")
+	aside := filepath.Join(other.Dir, "..", "old-store")
+	signing := auth.OwnKeyPath(other.Dir, "demo")
 	must(t, os.Rename(filepath.Join(other.Dir, datadir.Store), aside))
 	c := RestoreCmd{Src: f.backup, Dest: t.TempDir(), UnlockFlags: withKeys(f.saveKey(t))}
 	must(t, keyfile.Make(auth.OwnKeyPath(c.Dest, "demo"), servertest.ReadFile(t, signing)))
@@ -233,7 +239,9 @@ func TestRestore_EncryptsPlainData(t *testing.T) {
 func TestKeyReminder_LastsUntilSavedKeyIsVerified(t *testing.T) {
 	t.Parallel()
 	f := newBackupFixture(t)
-	key, saved, link := f.Config.DefaultKeyFile(), f.saveKey(t), filepath.Join(t.TempDir(), "link")
+	key := f.Config.DefaultKeyFile()
+	saved := f.saveKey(t)
+	link := filepath.Join(t.TempDir(), "link")
 	verifyWith := func(want bool, files ...string) {
 		t.Helper()
 		c := VerifyCmd{Dir: f.backup, StoreFlags: StoreFlags{Set: []string{"data_dir=" + f.Dir}}, UnlockFlags: withKeys(files...)}

@@ -89,9 +89,11 @@ func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 // show prints a page of rows to out, and the cursor for the next page to notes.
 func (c *RowsCmd) show(registry *entity.Registry, rows entity.Reader, ref entity.Ref, after []byte, out, notes io.Writer) error {
 	var broken error
-	shown, more := 0, false
+	shown := 0
+	more := false
 	err := registry.Dump(rows, ref, c.Table, after, func(row entity.DumpedRow) bool {
-		if more = shown == c.Most; more {
+		more = shown == c.Most
+		if more {
 			return false
 		}
 		shown++
@@ -115,7 +117,8 @@ func (c *RowsCmd) print(out io.Writer, row entity.DumpedRow) error {
 	if row.Fault == "" {
 		var err error
 		if says, err = wire.AppendJSON(nil, redacted(row.Row)); err != nil {
-			says, row.Fault = []byte("null"), err.Error()
+			says = []byte("null")
+			row.Fault = err.Error()
 		}
 	}
 	if c.JSON {

@@ -67,14 +67,16 @@ func (c *SearchRebuildCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *SearchRebuildCmd) Execute(out io.Writer) error {
 	var index httpapi.SearchIndex
-	shown, began := &progress{out: os.Stderr}, time.Now()
+	shown := &progress{out: os.Stderr}
+	began := time.Now()
 	err := c.call(context.Background(), http.MethodPost, "/admin/search/rebuild", struct{}{}, &index)
 	for err == nil && index.Built < 1 {
 		shown.show("building the index: %.0f%% after %s", 100*index.Built, time.Since(began).Round(time.Second))
 		time.Sleep(rebuildPoll)
 		err = c.call(context.Background(), http.MethodGet, "/admin/search", nil, &index)
 	}
-	if shown.clear(); err != nil {
+	shown.clear()
+	if err != nil {
 		return err
 	}
 	return printIndex(out, index, c.JSON)

@@ -163,7 +163,8 @@ func (t *tailPrinter) print(text []byte) {
 		}
 	}
 	if t.broken == nil {
-		if _, t.broken = fmt.Fprintln(t.out, line); t.broken != nil {
+		_, t.broken = fmt.Fprintln(t.out, line)
+		if t.broken != nil {
 			t.stop(t.broken)
 		}
 	}

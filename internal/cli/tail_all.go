@@ -42,7 +42,8 @@ func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 			return err
 		case err != nil && !lost:
 			note("the server is not responding; retrying")
-			lost, wait = true, watchAgain
+			lost = true
+			wait = watchAgain
 		case err != nil:
 			wait = watchAgain
 		default:
@@ -52,7 +53,8 @@ func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 			if news.Missed {
 				note("some events are missing here")
 			}
-			lost, req.After = false, news.After
+			lost = false
+			req.After = news.After
 			if err := w.print(news); err != nil {
 				return err
 			}
@@ -116,7 +118,8 @@ func (p *tailAllPrinter) line(of httpapi.TailEvent, e *tailEvent, tenants bool) 
 	}
 	by := printable(e.By)
 	p.names = max(p.names, min(widestName, utf8.RuneCountInString(by)))
-	text, said := words(e.Type), false
+	text := words(e.Type)
+	said := false
 	if e.Body != nil {
 		text, said = e.describe()
 	}

@@ -330,7 +330,8 @@ func (c *flakyProxy) forward(in net.Conn) {
 		}()
 	}
 	<-over
-	_, _ = in.Close(), out.Close()
+	_ = in.Close()
+	_ = out.Close()
 	<-over
 }
 

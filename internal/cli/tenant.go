@@ -145,7 +145,8 @@ func (c *TenantSetCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its output as an argument.
 func (c *TenantSetCmd) Execute(out io.Writer) error {
-	req, size := httpapi.SetTenantRequest{Tenant: c.Name, Settings: map[string]string{}}, 0
+	req := httpapi.SetTenantRequest{Tenant: c.Name, Settings: map[string]string{}}
+	size := 0
 	for i, pair := range c.Settings {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok || key == "" {
@@ -156,11 +157,13 @@ func (c *TenantSetCmd) Execute(out io.Writer) error {
 			if err != nil {
 				return fmt.Errorf("read the value of %s: %w", key, err)
 			}
-			if value = strings.TrimSpace(string(text)); value == "" {
+			value = strings.TrimSpace(string(text))
+			if value == "" {
 				return usage(fmt.Sprintf("%s is empty; to remove the setting, use %s=", file, key))
 			}
 		}
-		req.Settings[key], size = value, size+len(key)+len(value)
+		req.Settings[key] = value
+		size = size + len(key) + len(value)
 	}
 	if size > config.MaxStoredSettingsBytes {
 		return usage(fmt.Sprintf("the settings are %d bytes long; the limit is %d", size, config.MaxStoredSettingsBytes))

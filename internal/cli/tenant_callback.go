@@ -103,7 +103,8 @@ func (c *CallbackListCmd) Execute(out io.Writer) error {
 		return printJSON(out, list)
 	}
 	return printTable(out, list.Callbacks, "no callbacks", "ID\tKIND\tURL\tTIMEOUT\tON FAILURE\tPENDING\tLAST RESULT", func(c httpapi.Callback) []string {
-		last, timeout := "-", time.Duration(c.TimeoutMs)*time.Millisecond
+		last := "-"
+		timeout := time.Duration(c.TimeoutMs) * time.Millisecond
 		if len(c.Deliveries) > 0 {
 			last = cmp.Or(c.Deliveries[0].Error, c.Deliveries[0].Result)
 		}

@@ -57,7 +57,8 @@ func (c *TenantUsageCmd) Execute(out io.Writer) error {
 }
 
 func quotaRow(q httpapi.Quota) []string {
-	format, state := commas, "ok"
+	format := commas
+	state := "ok"
 	if strings.HasSuffix(q.Name, "_bytes") {
 		format = humanize.IBytes
 	}

@@ -31,7 +31,8 @@ func disableEcho(singleKeys bool) (restore func()) {
 		return func() {} // stdin is not a terminal.
 	}
 	now := *before
-	if now.Lflag &^= unix.ECHO; singleKeys {
+	now.Lflag &^= unix.ECHO
+	if singleKeys {
 		now.Lflag &^= unix.ICANON
 	}
 	_ = unix.IoctlSetTermios(unix.Stdin, setTermios, &now)                     // On failure, input still works.
@@ -119,7 +120,8 @@ func jsonToken(text []byte) (n int, colour string) {
 		}
 		return n, ""
 	default:
-		if n = bytes.IndexAny(text, plain); n < 0 {
+		n = bytes.IndexAny(text, plain)
+		if n < 0 {
 			n = len(text)
 		}
 		return n, yellow

@@ -19,7 +19,8 @@ func TestTerminal_ColoursJSONWithoutChangingIt(t *testing.T) {
 	for _, colour := range []string{"34", "32", "33"} {
 		plain = strings.ReplaceAll(plain, "\x1b["+colour+"m", "")
 	}
-	if plain = strings.ReplaceAll(plain, "\x1b[0m", ""); plain != text {
+	plain = strings.ReplaceAll(plain, "\x1b[0m", "")
+	if plain != text {
 		t.Errorf("without colours it is %q, want %q", plain, text)
 	}
 	if paletteFor(&bytes.Buffer{}).on {

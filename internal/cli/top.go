@@ -140,7 +140,8 @@ func topText(o console.Overview, earlier []monitor.Stats, p palette) string {
 }
 
 func sparkline(all []monitor.Stats, figure string) (line string) {
-	bars, highest := []rune("▁▂▃▄▅▆▇"), 0.0
+	bars := []rune("▁▂▃▄▅▆▇")
+	highest := 0.0
 	for _, f := range all {
 		highest = max(highest, f[figure])
 	}

@@ -225,7 +225,8 @@ func verify(store unlockedStore, filesDir string, terminal io.Writer, found func
 	})
 	if err == nil && !report.Damaged && part.Shards == entity.AllShards {
 		var unread error
-		if report.FilesChecked, unread = verifyObjects(registry.WithSecret(db.Secret()), view, store.Dir, filesDir, problem); unread != nil {
+		report.FilesChecked, unread = verifyObjects(registry.WithSecret(db.Secret()), view, store.Dir, filesDir, problem)
+		if unread != nil {
 			problem(entity.Problem{Text: "cannot check uploaded files: " + unread.Error()})
 		}
 	}
@@ -275,7 +276,8 @@ func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDi
 			return false, err
 		}
 	}
-	checked, reported := true, map[string]bool{}
+	checked = true
+	reported := map[string]bool{}
 	err = feature.Objects(registry, rows, func(o feature.Object) error {
 		switch name := files.Name(o.Tenant, o.Name); {
 		case o.Bytes == 0 || reported[name]:

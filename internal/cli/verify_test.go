@@ -33,7 +33,8 @@ func inconsistentDataDir(t *testing.T) string {
 	key := binary.BigEndian.AppendUint16(nil, ref.Shard())
 	key = entity.Key(key).U32(1)
 	key = entity.Key(append(key, byte(pb.Kind_CONVERSATION))).U64(ref.ID)
-	log, strange := slices.Concat(key, entity.Key{1}.U64(1)), slices.Concat(key, []byte{0xEF, 0xFF})
+	log := slices.Concat(key, entity.Key{1}.U64(1))
+	strange := slices.Concat(key, []byte{0xEF, 0xFF})
 	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), Keys: s.Config.Keyring, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	must(t, db.Commit([]entity.Write{{Key: log}, {Key: strange, Val: []byte{}}}))
@@ -76,7 +77,8 @@ func TestVerify_ReportsDamageAndBlocksRestore(t *testing.T) {
 
 func TestVerify_FindsStoreFromConfig(t *testing.T) {
 	t.Parallel()
-	s, file := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "kith.toml")
+	s := startServer(t, t.TempDir())
+	file := filepath.Join(t.TempDir(), "kith.toml")
 	s.Close(t)
 	must(t, os.WriteFile(file, fmt.Appendf(nil, "data_dir = %q\n", s.Dir), 0o600))
 	must(t, (&VerifyCmd{StoreFlags: StoreFlags{File: file}}).Execute(io.Discard, io.Discard))

@@ -23,7 +23,8 @@ func (t *Tenant) enablePreSend() {
 
 func (t *Tenant) checkCallbacks(k *checker, key string) {
 	for _, id := range slices.Sorted(maps.Keys(t.Callbacks)) {
-		if k.lines(key+".callbacks."+id+".", t.Callbacks[id].Validate()); !slices.Contains(outbound.CallbackIDs[:], id) {
+		k.lines(key+".callbacks."+id+".", t.Callbacks[id].Validate())
+		if !slices.Contains(outbound.CallbackIDs[:], id) {
 			k.refuse("%s.callbacks.%s is not a callback ID; use 1 to %d", key, id, len(outbound.CallbackIDs))
 		}
 	}

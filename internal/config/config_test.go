@@ -155,7 +155,9 @@ func TestLoad_FileSetsEveryType(t *testing.T) {
 		PublicURL:                "https://chat.example.com",
 		TrustedProxies:           []string{"10.0.0.7", "2001:db8::/32"},
 	}
-	want.HTTP.MaxConns, want.HTTP.MaxHeaderBytes, want.HTTP.CallTimeout = 300, 16<<10, 5*time.Second
+	want.HTTP.MaxConns = 300
+	want.HTTP.MaxHeaderBytes = 16 << 10
+	want.HTTP.CallTimeout = 5 * time.Second
 	if !reflect.DeepEqual(c, want) {
 		t.Errorf("config = %+v\nwant %+v", c, want)
 	}

@@ -154,7 +154,8 @@ func (d *decoder) named(dst reflect.Value, value any, key string) {
 func (d *decoder) unknown(section reflect.Type, key, name string) {
 	p := problem{key: join(key, name), text: "is not a setting"}
 	siblings := keysBelow(section)
-	below, best := sameName(name), nearest(name, siblings)
+	below := sameName(name)
+	best := nearest(name, siblings)
 	switch {
 	case below != "" && (key == "" || best == ""):
 		p.nearest = below
@@ -313,7 +314,8 @@ func ParseInt(value any, name string) (int64, bool) {
 		unit := int64(1)
 		for _, u := range byteUnits {
 			if number, ok := strings.CutSuffix(value, u.suffix); ok && isBytes(name) {
-				value, unit = number, u.bytes
+				value = number
+				unit = u.bytes
 			}
 		}
 		n, err := strconv.ParseInt(value, 10, 64)
@@ -351,7 +353,8 @@ func toList(value any) ([]string, bool) {
 	case string:
 		var list []string
 		for _, item := range strings.Split(value, ",") {
-			if item = strings.TrimSpace(item); item != "" {
+			item = strings.TrimSpace(item)
+			if item != "" {
 				list = append(list, item)
 			}
 		}
@@ -374,10 +377,12 @@ func toList(value any) ([]string, bool) {
 // nearest returns the candidate closest to name, or "" if none is a plausible typo. It allows 2 edits, or
 // a third of the name's length if that is greater.
 func nearest(name string, candidates []string) string {
-	best, least := "", max(2, len(name)/3)+1
+	best := ""
+	least := max(2, len(name)/3) + 1
 	for _, c := range candidates {
 		if n := EditDistance(name, c); n < least {
-			best, least = c, n
+			best = c
+			least = n
 		}
 	}
 	return best

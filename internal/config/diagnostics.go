@@ -56,7 +56,8 @@ func (c Config) ReadFiles() error {
 	if err := c.Files.S3.CheckSecret(); err != nil {
 		errs = append(errs, fmt.Errorf("files.s3.secret_key_file: %w", err))
 	}
-	secrets, policies := auth.SecretOwners{}, PolicyLoader{}
+	secrets := auth.SecretOwners{}
+	policies := PolicyLoader{}
 	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
 		if _, err := policies.Load(c, name); err != nil {
 			errs = append(errs, err)
@@ -98,7 +99,9 @@ func locateErrors(file string, err error) []Diagnostic {
 		key, _, _ := strings.Cut(said, " ")
 		// Errors from the environment or flags start with the source's name, so they match no key.
 		if n := lineOf(lines, strings.TrimSuffix(key, ":")); n != 0 && file != "" {
-			f.File, f.Line, f.Text = file, n, said
+			f.File = file
+			f.Line = n
+			f.Text = said
 		}
 		faults = append(faults, f)
 	}
@@ -107,7 +110,9 @@ func locateErrors(file string, err error) []Diagnostic {
 
 // keyLines returns the line numbers of the keys and sections of a TOML file.
 func keyLines(text string) map[string]int {
-	at, section, n := map[string]int{}, "", 0
+	at := map[string]int{}
+	section := ""
+	n := 0
 	for line := range strings.Lines(text) {
 		n++
 		line = strings.TrimSpace(line)

@@ -91,7 +91,8 @@ func (s section) tree() map[string]any {
 		tree[v.name] = v.displayValue()
 	}
 	for _, below := range s.below {
-		into, path := tree, strings.Split(strings.TrimPrefix(below.key[len(s.key):], "."), ".")
+		into := tree
+		path := strings.Split(strings.TrimPrefix(below.key[len(s.key):], "."), ".")
 		for _, name := range path[:len(path)-1] { // Create intermediate maps, such as "tenants".
 			next, ok := into[name].(map[string]any)
 			if !ok {

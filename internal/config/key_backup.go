@@ -72,7 +72,8 @@ func (c Config) OwnKeyFiles() (map[string][]byte, error) {
 	files := map[string][]byte{}
 	for _, path := range paths {
 		text, err := c.Keyring.ReadSecret(path)
-		if failed = errors.Join(failed, err); err == nil {
+		failed = errors.Join(failed, err)
+		if err == nil {
 			files[strings.TrimSuffix(filepath.Base(path), ".key")] = text
 		}
 	}

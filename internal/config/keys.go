@@ -23,16 +23,19 @@ func (f KeyFiles) Load() ([]auth.Key, error) {
 	for _, public := range []struct{ algorithm, path string }{{auth.EdDSA, f.EdDSA}, {auth.RS256, f.RS256}, {auth.ES256, f.ES256}} {
 		if public.path != "" {
 			key, err := auth.ReadPublicKey(public.algorithm, public.path)
-			keys, errs = append(keys, key), append(errs, err)
+			keys = append(keys, key)
+			errs = append(errs, err)
 		}
 	}
 	if f.HS256 != "" {
 		key, err := auth.ReadSecretKey(f.HS256)
-		keys, errs = append(keys, key), append(errs, err)
+		keys = append(keys, key)
+		errs = append(errs, err)
 	}
 	if f.JWKS != "" {
 		set, err := auth.ReadJWKS(f.JWKS)
-		keys, errs = append(keys, set...), append(errs, err)
+		keys = append(keys, set...)
+		errs = append(errs, err)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
@@ -57,7 +60,8 @@ func (c Config) VerifierKeys(tenant string) ([]auth.Key, error) {
 // match its recorded fingerprint. A corrupted key would otherwise look valid and silently sign everyone
 // out.
 func (c Config) OwnKey(tenant string) (ed25519.PrivateKey, error) {
-	path, noted := auth.OwnKeyPath(c.DataDir, tenant), filepath.Join(c.DataDir, datadir.Fingerprints, tenant)
+	path := auth.OwnKeyPath(c.DataDir, tenant)
+	noted := filepath.Join(c.DataDir, datadir.Fingerprints, tenant)
 	want, err := keyfile.Read(noted)
 	first := errors.Is(err, fs.ErrNotExist)
 	if first {

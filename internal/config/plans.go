@@ -32,7 +32,9 @@ type PolicyValues map[string]any
 func (c Config) Plan(name string) (Plan, bool) {
 	p, ok := c.Plans[name]
 	billing := p.billing().Plan()
-	p.Title, p.Currency, p.Interval = cmp.Or(p.Title, name), billing.Currency, billing.Interval
+	p.Title = cmp.Or(p.Title, name)
+	p.Currency = billing.Currency
+	p.Interval = billing.Interval
 	return p, ok
 }
 
@@ -77,7 +79,8 @@ func (d *decoder) applyPlan(p *policy.Policy, name, key string) {
 
 func (c Config) checkPlans(k *checker) {
 	for _, name := range slices.Sorted(maps.Keys(c.Plans)) {
-		plan, key := c.Plans[name], "plans."+name
+		plan := c.Plans[name]
+		key := "plans." + name
 		if !IsTenantName(name) {
 			k.refuse("%s is not a valid plan name: %s", key, tenantRule)
 		}

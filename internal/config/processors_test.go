@@ -46,7 +46,8 @@ func TestProcessors_CoverEveryExternalServerSetting(t *testing.T) {
 		tenant := c.Tenants["demo"]
 		tenant.Accounts = kithAccounts
 		c.Tenants = map[string]Tenant{"demo": tenant}
-		if found++; len(c.Parties("demo")) != len(Config{}.Parties("demo"))+1 {
+		found++
+		if len(c.Parties("demo")) != len(Config{}.Parties("demo"))+1 {
 			t.Errorf("%s adds nobody to the register of processors; see Config.parties", key)
 		}
 	})

@@ -88,7 +88,8 @@ func (c Config) sharedProcessors() []string {
 func (c Config) checkRegions(k *checker) {
 	k.lines("", processors.Label{Region: c.Region}.Validate())
 	for _, id := range slices.Sorted(maps.Keys(c.Processors)) {
-		if k.lines("processors."+id+".", c.Processors[id].Validate()); !slices.Contains(c.sharedProcessors(), id) {
+		k.lines("processors."+id+".", c.Processors[id].Validate())
+		if !slices.Contains(c.sharedProcessors(), id) {
 			k.refuse("processors.%s is not shared by all tenants; use tenants.NAME.processors.%[1]s, or one of the IDs %s", id, strings.Join(c.sharedProcessors(), ", "))
 		}
 	}

@@ -101,7 +101,8 @@ func StoredTenant(name string, settings map[string]string, plans map[string]Plan
 // the same meaning as in a configuration file.
 func splitStoredSettings(settings map[string]string) (tree map[string]any, keys []auth.Key, err error) {
 	var k checker
-	tree, size := map[string]any{}, 0
+	tree = map[string]any{}
+	size := 0
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		value := settings[key]
 		size += len(key) + len(value)

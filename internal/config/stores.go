@@ -59,14 +59,16 @@ func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
 // cluster settings. If the rehearsal has its own copy of the uploaded files, it also resets the file
 // storage settings.
 func (c *Config) rehearseIfMarked() {
-	if c.Rehearsal = datadir.IsRehearsal(c.DataDir); !c.Rehearsal {
+	c.Rehearsal = datadir.IsRehearsal(c.DataDir)
+	if !c.Rehearsal {
 		return
 	}
 	c.Backup, c.Operator.Socket, c.Cluster = backup.DefaultConfig(), "", cluster.DefaultSettings()
 	c.Calls.Listen, c.Calls.PublicAddress = "127.0.0.1:0", ""
 	c.Calls.LiveKit = Default().Calls.LiveKit // A rehearsal would close the real server's rooms.
 	if _, err := os.Stat(filepath.Join(c.DataDir, datadir.Files, datadir.Objects)); err == nil {
-		c.Files.Dir, c.Files.S3 = "", objects.S3Config{}
+		c.Files.Dir = ""
+		c.Files.S3 = objects.S3Config{}
 	}
 }
 

@@ -185,7 +185,8 @@ func TestTemplate_IsValidAndHasAllDefaults(t *testing.T) {
 			t.Errorf("%s it is\n%+v, want\n%+v", name, c, Default())
 		}
 	}
-	lines, all := keyLines(uncomment(Template())), sectionOf(reflect.ValueOf(Default()), "")
+	lines := keyLines(uncomment(Template()))
+	all := sectionOf(reflect.ValueOf(Default()), "")
 	for todo := []section{all}; len(todo) > 0; todo = todo[1:] {
 		for _, v := range todo[0].values {
 			if key := join(todo[0].key, v.name); lines[key] == 0 {

@@ -70,7 +70,8 @@ type PolicyLoader struct {
 func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
 	t := c.Tenants[name]
 	if l.terms == nil {
-		l.terms, l.areas = map[string]*policy.Terms{}, map[string]*geo.Map{}
+		l.terms = map[string]*policy.Terms{}
+		l.areas = map[string]*geo.Map{}
 	}
 	terms := t.Terms
 	if terms == "" && c.IsPortalTenant(name) {

@@ -100,7 +100,8 @@ func TestUnlock_SettingAppliesOnlyToNewDirectory(t *testing.T) {
 
 func TestUnlock_ConcurrentFirstStartsShareOneKeyring(t *testing.T) {
 	c := newDataDir(t)
-	all, errs := []Config{c, c, c, c}, make([]error, 4)
+	all := []Config{c, c, c, c}
+	errs := make([]error, 4)
 	var starts sync.WaitGroup
 	for i := range all {
 		starts.Go(func() { errs[i] = all[i].UnlockOrCreate(t.Context()) })

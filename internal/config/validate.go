@@ -141,7 +141,8 @@ func (c Config) checkListen(k *checker) {
 // certificate.
 func (c Config) checkTLS(k *checker) {
 	k.lines("", c.TLS.Validate())
-	public, proxied := c.publicListener(), len(c.TrustedProxies) > 0
+	public := c.publicListener()
+	proxied := len(c.TrustedProxies) > 0
 	if public != "" && !c.TLS.Set() && !proxied && !c.Listen.Insecure {
 		k.refuse("%s is reachable from other machines without TLS, which exposes tokens to the network; set tls.domains (or "+
 			"tls.cert and tls.key), add your TLS proxy to trusted_proxies, or set listen.insecure = true", public)
@@ -179,7 +180,8 @@ func (c Config) checkTenants(k *checker) {
 		k.refuse("tenants is empty; configure at least one tenant")
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
-		t, key := c.Tenants[name], "tenants."+name
+		t := c.Tenants[name]
+		key := "tenants." + name
 		if t.Profile == "" {
 			k.refuse("%s.profile is missing; it must be one of %s", key, strings.Join(policy.ProfileNames(), ", "))
 			continue
@@ -228,7 +230,8 @@ func (c Config) checkAssistants(k *checker) {
 
 // checkProcessors validates a tenant's translator, transcriber, premium and processor labels.
 func (c Config) checkProcessors(k *checker, tenant string) {
-	t, key := c.Tenants[tenant], "tenants."+tenant
+	t := c.Tenants[tenant]
+	key := "tenants." + tenant
 	k.lines(key+".translator.", t.Translator.Validate())
 	k.lines(key+".transcriber.", t.Transcriber.Validate())
 	k.lines(key+".premium.", t.Premium.Validate(c.Payments.FakeURL != ""))
@@ -238,7 +241,8 @@ func (c Config) checkProcessors(k *checker, tenant string) {
 		ids = append(ids, p.ID)
 	}
 	for _, id := range slices.Sorted(maps.Keys(t.Processors)) {
-		if k.lines(key+".processors."+id+".", t.Processors[id].Validate()); !slices.Contains(ids, id) {
+		k.lines(key+".processors."+id+".", t.Processors[id].Validate())
+		if !slices.Contains(ids, id) {
 			k.refuse("%s.processors.%s does not match a configured data processor; valid IDs are %s", key, id, strings.Join(ids, ", "))
 		}
 	}

@@ -12,7 +12,8 @@ import (
 // setting's key and suggests a fix.
 func (c Config) Warnings() (warnings []string) {
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
-	public, proxied := c.IsPublic(), len(c.TrustedProxies) > 0
+	public := c.IsPublic()
+	proxied := len(c.TrustedProxies) > 0
 	if public && !proxied && c.publicListener() == "" {
 		warn("trusted_proxies is empty, but clients can reach this server only through a proxy, " +
 			"so they share the rate limits of one IP address; add the proxy's address")

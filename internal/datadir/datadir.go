@@ -97,7 +97,8 @@ func Contains(dir, path string) bool {
 // HasAnyFile reports whether dir or any of its subdirectories contains a file.
 func HasAnyFile(dir string) (has bool) {
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, e fs.DirEntry, err error) error { // dir usually does not exist.
-		if has = err == nil && !e.IsDir(); has {
+		has = err == nil && !e.IsDir()
+		if has {
 			return fs.SkipAll
 		}
 		return nil

@@ -32,7 +32,8 @@ func Secrets(dir string) ([]string, error) {
 	all, err := SigningKeys(dir)
 	for _, path := range secretPaths {
 		paths, listErr := listFiles(filepath.Join(dir, path))
-		all, err = append(all, paths...), errors.Join(err, listErr)
+		all = append(all, paths...)
+		err = errors.Join(err, listErr)
 	}
 	return all, err
 }

@@ -46,7 +46,8 @@ func (t *Town) watch(ctx context.Context) error {
 	case quiet && t.awake:
 		t.sleep()
 	case !quiet && !t.awake:
-		t.awake, t.active = true, time.Now()
+		t.awake = true
+		t.active = time.Now()
 		for _, do := range []func(context.Context) error{t.startScene, t.rotateOnline, t.declineCalls, t.syncDevices, t.follow, t.moveResident, t.stageEncounter} {
 			t.after(0, do)
 		}

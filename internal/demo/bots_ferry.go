@@ -77,7 +77,8 @@ func pressFerryButton(ctx context.Context, api *bot.Bot, q *models.CallbackQuery
 	answer := &bot.AnswerCallbackQueryParams{CallbackQueryID: q.ID}
 	var editErr error
 	if action == "fare" {
-		answer.Text, answer.ShowAlert = fmt.Sprintf("A ticket to %s costs %s. Kayaks ride free.", route.name, route.fare), true
+		answer.Text = fmt.Sprintf("A ticket to %s costs %s. Kayaks ride free.", route.name, route.fare)
+		answer.ShowAlert = true
 	} else if m := q.Message.Message; m != nil {
 		edit := &bot.EditMessageTextParams{ChatID: m.Chat.ID, MessageID: m.ID, ParseMode: models.ParseModeHTML, Text: ferryMenuText, ReplyMarkup: ferryMenu()}
 		if action == "route" {

@@ -50,7 +50,8 @@ func (t *Town) reportScam(ctx context.Context) error {
 	if err != nil || t.encryptsDirects { // The scammer has no encryption keys.
 		return err
 	}
-	direct, sent := &pb.OpenDirectResponse{}, &pb.SendResponse{}
+	direct := &pb.OpenDirectResponse{}
+	sent := &pb.SendResponse{}
 	if err := t.call(ctx, scammer.ID, "Directs.Open", &pb.OpenDirectRequest{UserId: "tomas"}, direct); err != nil {
 		return err
 	}

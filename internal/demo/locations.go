@@ -124,7 +124,8 @@ func (t *Town) moveResident(ctx context.Context) error {
 	if t.center == nil {
 		return nil
 	}
-	all, state := t.residents(), &pb.NearbyStateResponse{}
+	all := t.residents()
+	state := &pb.NearbyStateResponse{}
 	p := all[t.rng.IntN(len(all))]
 	if err := t.callHTTP(ctx, p, "Nearby.State", &pb.NearbyStateRequest{}, state); err != nil {
 		return err

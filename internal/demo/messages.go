@@ -124,7 +124,8 @@ func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
 	}
 	if scenes[l.Photo] != nil {
 		media, err := t.upload(ctx, t.people[l.By], l.Photo)
-		if t.report(ctx, err); err != nil { // Uploads may be disabled.
+		t.report(ctx, err)
+		if err != nil { // Uploads may be disabled.
 			return pb.TextContent(l.Text)
 		}
 		return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: media, Caption: l.Text}}}

@@ -61,7 +61,9 @@ func (t *Town) handleMessage(h visitorMessage) {
 	if h.event.Seq <= c.heard || sent == nil || sent.Content.GetCall() != nil {
 		return
 	}
-	c.heard, t.active, t.seen = h.event.Seq, time.Now(), time.Now()
+	c.heard = h.event.Seq
+	t.active = time.Now()
+	t.seen = time.Now()
 	if sent.Content.GetEncrypted() != nil {
 		t.after(0, func(ctx context.Context) error { return t.syncDevice(ctx, h.by) })
 		return
@@ -71,7 +73,8 @@ func (t *Town) handleMessage(h visitorMessage) {
 		return
 	}
 	who := t.addressed(c, h, sent)
-	c.visitor, c.visited = h.event.By, time.Now()
+	c.visitor = h.event.By
+	c.visited = time.Now()
 	if who == nil {
 		return
 	}

@@ -254,7 +254,8 @@ func (s *Script) readAction(c *Chat, to *Line, l line) (actors []string, err err
 		if c.Kind != "tribe" || text == "" {
 			return nil, l.errorf("a comment needs a post in a tribe, a member and a text")
 		}
-		actors, to.Comments = []string{by}, append(to.Comments, Line{By: by, Text: text})
+		actors = []string{by}
+		to.Comments = append(to.Comments, Line{By: by, Text: text})
 	case "option":
 		text, voters, _ := strings.Cut(strings.TrimSuffix(value, ")"), " (")
 		actors, err = s.ids(l, voters)

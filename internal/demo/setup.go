@@ -119,12 +119,14 @@ func (t *Town) createChat(ctx context.Context, c *chat) error {
 		return nil // The script has lines for visitors, whose keys the town does not have.
 	}
 	var err error
-	request, founder := fmt.Sprintf("town %x", sha256.Sum256([]byte(c.Name)))[:maxRequestID], c.With[0]
+	request := fmt.Sprintf("town %x", sha256.Sum256([]byte(c.Name)))[:maxRequestID]
+	founder := c.With[0]
 	switch c.Kind {
 	case "direct":
 		made := &pb.OpenDirectResponse{}
 		err = t.call(ctx, founder, "Directs.Open", &pb.OpenDirectRequest{UserId: c.With[1]}, made)
-		if c.id = made.ConversationId; err == nil && made.Opened {
+		c.id = made.ConversationId
+		if err == nil && made.Opened {
 			err = t.call(ctx, c.With[1], "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: c.id}, &pb.AcceptDirectResponse{})
 		}
 	case "channel":
@@ -204,7 +206,8 @@ func (t *Town) findProgress(ctx context.Context, c *chat) error {
 			if i := c.lineOf(e); i >= 0 {
 				c.seqs[i] = e.Seq
 				if c.next == 0 {
-					c.next, c.last = i+1, time.UnixMilli(e.At)
+					c.next = i + 1
+					c.last = time.UnixMilli(e.At)
 				}
 			}
 		}

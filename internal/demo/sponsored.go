@@ -10,7 +10,8 @@ import (
 // createCampaign gives the built-in script's channel a topic and a matching ad, if the tenant shows ads.
 func (t *Town) createCampaign(ctx context.Context) error {
 	channel := t.chats[slices.IndexFunc(t.chats, func(c *chat) bool { return c.Kind == "channel" })]
-	owner, current := channel.With[0], &pb.GetChannelTopicResponse{}
+	owner := channel.With[0]
+	current := &pb.GetChannelTopicResponse{}
 	err := t.call(ctx, owner, "Sponsored.GetTopic", &pb.GetChannelTopicRequest{ConversationId: channel.id}, current)
 	if err != nil || current.MinSubscribers == 0 {
 		return err

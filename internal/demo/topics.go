@@ -54,7 +54,8 @@ func isQuestion(text string) bool { return strings.ContainsAny(text, "?？") }
 // topicsOf returns the topics that match text, in the order of topics.txt. The last is always a fallback:
 // aboutQuestion or aboutAnything.
 func (s *Script) topicsOf(text string) []*topic {
-	question, text := isQuestion(text), normalize(text)
+	question := isQuestion(text)
+	text = normalize(text)
 	var found []*topic
 	for _, t := range s.topics {
 		if t.name == aboutQuestion && question {

@@ -215,7 +215,8 @@ const tokenAge = time.Hour
 
 func (t *Town) tokenOf(p *resident) (string, error) {
 	p.mu.Lock()
-	token, issued := p.token, p.issued
+	token := p.token
+	issued := p.issued
 	p.mu.Unlock()
 	if t.Now().Sub(issued) < tokenAge {
 		return token, nil

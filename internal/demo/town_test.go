@@ -65,7 +65,10 @@ func TestSchedule_IsOrderedByTime(t *testing.T) {
 		name  string
 		after time.Duration
 	}{{"c", 2}, {"a", 0}, {"d", 2}, {"b", 1}} {
-		a.add(now.Add(e.after), func(context.Context) error { done.WriteString(e.name); return nil })
+		a.add(now.Add(e.after), func(context.Context) error {
+			done.WriteString(e.name)
+			return nil
+		})
 	}
 	for len(a.entries) > 0 {
 		<-a.due()

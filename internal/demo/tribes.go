@@ -86,7 +86,8 @@ func (l *Line) readers() *pb.Readers {
 // createTribe creates a tribe with all its posts and comments, unless it already exists. Residents do not
 // post in tribes after setup.
 func (t *Town) createTribe(ctx context.Context, c *chat) error {
-	founder, made := c.With[0], &pb.CreateTribeResponse{}
+	founder := c.With[0]
+	made := &pb.CreateTribeResponse{}
 	err := t.call(ctx, founder, "Tribes.Create", &pb.CreateTribeRequest{
 		RequestId: fmt.Sprintf("town %x", sha256.Sum256([]byte(c.Name)))[:maxRequestID],
 		Name:      c.Name, Description: c.About, Rules: strings.Join(c.Rules, "\n"), Visibility: pb.Conversation_PUBLIC,
@@ -158,7 +159,8 @@ func (t *Town) makeAlbum(ctx context.Context, c *chat, l *Line) (uint64, error) 
 	}
 	for _, p := range l.Images {
 		media, err := t.upload(ctx, t.people[p.By], p.Photo)
-		if t.report(ctx, err); err != nil { // Uploads may be disabled.
+		t.report(ctx, err)
+		if err != nil { // Uploads may be disabled.
 			break
 		}
 		item := &pb.Album_Item{Type: &pb.Album_Item_Image{Image: &pb.Image{Media: media, Caption: p.Text}}}
@@ -177,7 +179,9 @@ func (t *Town) announce(ctx context.Context, c *chat, l *Line) (uint64, error) {
 		return 0, err
 	}
 	const layout = "2006-01-02T15:04"
-	m, now, made := l.Meetup, t.Now().In(zone), &pb.CreateMeetupResponse{}
+	m := l.Meetup
+	now := t.Now().In(zone)
+	made := &pb.CreateMeetupResponse{}
 	starts := time.Date(now.Year(), now.Month(), now.Day()+1+int(m.Day-now.Weekday()+6)%7, 0, 0, 0, 0, zone).Add(m.Begins)
 	req := &pb.CreateMeetupRequest{
 		ConversationId: c.id, RequestId: rand.Text(), Title: l.Text, Description: m.About, Readers: l.readers(), Seats: m.Seats, Address: m.Address,

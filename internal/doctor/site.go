@@ -115,7 +115,8 @@ func (s Site) probe(ctx context.Context, bodyBytes int) (*http.Response, error) 
 }
 
 func (s Site) dialWebSocket(ctx context.Context) error {
-	dialer, origin := websocket.Dialer{TLSClientConfig: &tls.Config{RootCAs: s.Roots}}, s.URL.String()
+	dialer := websocket.Dialer{TLSClientConfig: &tls.Config{RootCAs: s.Roots}}
+	origin := s.URL.String()
 	conn, _, err := dialer.DialContext(ctx, "ws"+strings.TrimPrefix(origin, "http")+"/connection/websocket", http.Header{"Origin": {origin}})
 	if err != nil {
 		return err

@@ -12,7 +12,8 @@ import (
 func TestTLS_VerifiesCertificate(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	defer server.Close()
-	roots, address := x509.NewCertPool(), server.Listener.Addr().String()
+	roots := x509.NewCertPool()
+	address := server.Listener.Addr().String()
 	roots.AddCert(server.Certificate())
 	for want, site := range map[string]Site{
 		"is valid until":       {URL: &url.URL{Scheme: "https", Host: address}, Roots: roots},

@@ -106,7 +106,8 @@ func (p *payload) encode() (data []byte, err error) {
 			return nil, err
 		}
 	}
-	if data = encodeJSON(p); len(data) > maxPayloadBytes {
+	data = encodeJSON(p)
+	if len(data) > maxPayloadBytes {
 		return nil, errPayloadTooLarge
 	}
 	return data, nil
@@ -144,7 +145,8 @@ func (e *entry) erase() {
 // messagesOf applies a chat's entries in order. Keeping entries instead of messages lets a repaired message
 // receive the edits that were decrypted before it.
 func (d *Device) messagesOf(entries []*entry) (messages []Message) {
-	applied, index := map[string]bool{}, map[string]int{}
+	applied := map[string]bool{}
+	index := map[string]int{}
 	for _, e := range entries {
 		if e.payload == nil || applied[e.ID] {
 			continue
@@ -160,7 +162,8 @@ func (d *Device) messagesOf(entries []*entry) (messages []Message) {
 			})
 		case !found || untrusted:
 		case e.Type == "edit" && messages[i].Sender == e.sender.user:
-			messages[i].Content, messages[i].Edited = e.content, true
+			messages[i].Content = e.content
+			messages[i].Edited = true
 		case e.Type == "reaction" && len(e.Emojis) == 0:
 			delete(messages[i].Reactions, e.sender.user)
 		case e.Type == "reaction":

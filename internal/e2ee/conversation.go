@@ -139,7 +139,9 @@ func (d *Device) syncDialogs(ctx context.Context) error {
 		}
 		if page.Reset_ { // The server was restored, so it may reuse seqs and roster versions.
 			for _, c := range d.conversations {
-				c.cursor, c.acked, c.roster = 0, 0, nil
+				c.cursor = 0
+				c.acked = 0
+				c.roster = nil
 			}
 		}
 		for _, changed := range page.Dialogs {
@@ -147,7 +149,8 @@ func (d *Device) syncDialogs(ctx context.Context) error {
 				d.Conversation(id).applyChanges(changed)
 			}
 		}
-		if d.syncToken = page.Token; !page.More {
+		d.syncToken = page.Token
+		if !page.More {
 			break
 		}
 	}
@@ -157,7 +160,9 @@ func (d *Device) syncDialogs(ctx context.Context) error {
 // applyChanges applies deletions, and leaves new messages to readHistory.
 func (c *Conversation) applyChanges(changed *pb.SyncedDialog) {
 	c.peer = cmp.Or(c.peer, changed.Dialog.Peer)
-	c.listed, c.left, c.stale = true, changed.Left, !changed.Left
+	c.listed = true
+	c.left = changed.Left
+	c.stale = !changed.Left
 	if changed.Reset_ || changed.More { // Deletions may have been omitted.
 		c.cursor = 0
 	}
@@ -223,7 +228,8 @@ func (c *Conversation) readHistory(ctx context.Context) error {
 	c.cursor = max(c.cursor, roster.Since, roster.ExpiredThrough)
 	more := true
 	for pages := 0; more && pages < maxSyncPages; pages++ {
-		req, page := &pb.HistoryRequest{ConversationId: c.id, Where: &pb.HistoryRequest_After{After: c.cursor}, Limit: maxBatch}, &pb.HistoryResponse{}
+		req := &pb.HistoryRequest{ConversationId: c.id, Where: &pb.HistoryRequest_After{After: c.cursor}, Limit: maxBatch}
+		page := &pb.HistoryResponse{}
 		if err := c.device.call(ctx, "Messages.History", req, page); err != nil {
 			return err
 		}
@@ -244,7 +250,8 @@ func (c *Conversation) readHistory(ctx context.Context) error {
 			return err
 		}
 	}
-	c.acked, c.stale = c.cursor, more
+	c.acked = c.cursor
+	c.stale = more
 	return nil
 }
 
@@ -259,7 +266,8 @@ func (c *Conversation) store(e *pb.Event) {
 	if !eventBody(e, sent) {
 		return
 	}
-	encrypted, known := sent.Content.GetEncrypted(), c.records[e.Seq]
+	encrypted := sent.Content.GetEncrypted()
+	known := c.records[e.Seq]
 	if sent.Revoked {
 		c.delete(e.Seq, e.Seq)
 	}

@@ -88,7 +88,8 @@ func (l *link) use(session olm.Session) {
 // suspect schedules a new session, because one of the two devices has failed to decrypt.
 func (l *link) suspect(now time.Time) {
 	if now.Sub(l.renewedAt) >= retryEvery {
-		l.renew, l.renewedAt = true, now
+		l.renew = true
+		l.renewedAt = now
 	}
 }
 
@@ -129,11 +130,13 @@ func (d *Device) sendEvents(ctx context.Context, conversation uint64, events []o
 	}
 	complete = len(envelopes) == total
 	for len(envelopes) > 0 {
-		req, resp := &pb.SendEnvelopesRequest{ConversationId: conversation, Envelopes: firstBatch(envelopes)}, &pb.SendEnvelopesResponse{}
+		req := &pb.SendEnvelopesRequest{ConversationId: conversation, Envelopes: firstBatch(envelopes)}
+		resp := &pb.SendEnvelopesResponse{}
 		if err := d.call(ctx, "Mailbox.Send", req, resp); err != nil {
 			return false, err
 		}
-		complete, envelopes = complete && len(resp.Missing)+len(resp.Full) == 0, envelopes[len(req.Envelopes):]
+		complete = complete && len(resp.Missing)+len(resp.Full) == 0
+		envelopes = envelopes[len(req.Envelopes):]
 	}
 	return complete, nil
 }
@@ -142,7 +145,8 @@ func (d *Device) sendEvents(ctx context.Context, conversation uint64, events []o
 func firstBatch(envelopes []*pb.OutgoingEnvelope) []*pb.OutgoingEnvelope {
 	size := 0
 	for i, e := range envelopes {
-		if size += len(e.Body) + len(e.UserId) + len(e.Address) + len(e.Pass); i == maxBatch || i > 0 && size > maxBatchBytes {
+		size += len(e.Body) + len(e.UserId) + len(e.Address) + len(e.Pass)
+		if i == maxBatch || i > 0 && size > maxBatchBytes {
 			return envelopes[:i]
 		}
 	}

@@ -41,7 +41,8 @@ func (d *Device) setUpIdentity(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.user, d.recoveryKey = status.Keys.GetUserId(), d.cfg.RecoveryKey
+	d.user = status.Keys.GetUserId()
+	d.recoveryKey = d.cfg.RecoveryKey
 	create := status.Keys.GetMasterKey() == "" || d.cfg.Replace
 	if d.recoveryKey == "" {
 		if !create {
@@ -64,7 +65,8 @@ func (d *Device) setUpIdentity(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.masterJSON, d.users[d.user] = status.Keys.MasterKey, &userKeys{pinned: public, current: public}
+	d.masterJSON = status.Keys.MasterKey
+	d.users[d.user] = &userKeys{pinned: public, current: public}
 	return d.signDevice(selfSigning)
 }
 

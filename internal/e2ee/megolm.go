@@ -116,7 +116,8 @@ func (c *Conversation) queue(p *payload) error {
 // flush sends the queued payloads in order.
 func (c *Conversation) flush(ctx context.Context) error {
 	for changes := 0; len(c.outbox) > 0; {
-		m, resp := c.outbox[0], &pb.SendResponse{}
+		m := c.outbox[0]
+		resp := &pb.SendResponse{}
 		if m.request == nil {
 			if ready, err := c.prepareSession(ctx); !ready {
 				return err
@@ -127,7 +128,10 @@ func (c *Conversation) flush(ctx context.Context) error {
 		}
 		err := c.device.call(ctx, "Messages.Send", m.request, resp)
 		if refusal(err).Reason == "roster_changed" {
-			if m.request, c.roster, changes = nil, nil, changes+1; changes <= maxRosterChanges {
+			m.request = nil
+			c.roster = nil
+			changes = changes + 1
+			if changes <= maxRosterChanges {
 				continue
 			}
 		}
@@ -154,7 +158,8 @@ func (c *Conversation) prepareSession(ctx context.Context) (ready bool, err erro
 		if err := c.device.fetchKeys(ctx, roster.UserIds...); err != nil {
 			return false, err
 		}
-		c.roster, c.outbound = roster, nil
+		c.roster = roster
+		c.outbound = nil
 	}
 	devices, err := c.recipients()
 	if err != nil {
@@ -231,7 +236,8 @@ func (d *Device) receiveRoomKey(sender peerDevice, key roomKey) {
 	if err != nil {
 		return
 	}
-	c, name := d.Conversation(conversation), inboundID{sender.user, s.ID().String()}
+	c := d.Conversation(conversation)
+	name := inboundID{sender.user, s.ID().String()}
 	if _, known := c.inbound[name]; known {
 		return
 	}

@@ -31,7 +31,8 @@ type resend struct {
 
 // requestRepairs asks the authors of missing messages to send them again.
 func (c *Conversation) requestRepairs(ctx context.Context) error {
-	d, now := c.device, c.device.cfg.Now()
+	d := c.device
+	now := c.device.cfg.Now()
 	due := map[string][]uint64{} // by author
 	for _, seq := range slices.Sorted(maps.Keys(c.missing)) {
 		if r := c.missing[seq]; r.repair.isDue(now) && r.sender.user != "" && now.Sub(r.at) < repairWindow {

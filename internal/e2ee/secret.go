@@ -84,7 +84,8 @@ func (s *SecretChat) Messages() []Message {
 // Send implements Chat.
 func (s *SecretChat) Send(draft Draft) (id string, err error) {
 	p := messagePayload(draft)
-	p.At, p.TTLSeconds = s.device.cfg.Now().UnixMilli(), s.ttlSeconds
+	p.At = s.device.cfg.Now().UnixMilli()
+	p.TTLSeconds = s.ttlSeconds
 	err = s.queue(p)
 	return p.ID, err
 }
@@ -123,7 +124,8 @@ func (s *SecretChat) Close() error {
 	if s.bound != nil && !s.ended {
 		return s.queue(&payload{Type: "close"})
 	}
-	s.ended, s.outbox = true, nil
+	s.ended = true
+	s.outbox = nil
 	s.deleteWhere(func(*entry) bool { return true })
 	return nil
 }

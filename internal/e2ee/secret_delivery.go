@@ -38,7 +38,8 @@ func (s *SecretChat) isBoundTo(device peerDevice) bool { return s.bound != nil &
 func (s *SecretChat) isPendingInvitation() bool { return !s.inviter && !s.started }
 
 func (d *Device) receiveSecret(sender peerDevice, event secretEvent, passOnly bool) {
-	s, p := d.secrets[event.Chat], parsePayload(event.Payload)
+	s := d.secrets[event.Chat]
+	p := parsePayload(event.Payload)
 	if passOnly && (s == nil || s.isPendingInvitation()) {
 		return // A pass can continue a chat, but cannot start one.
 	}
@@ -92,7 +93,9 @@ func (s *SecretChat) receiveUnnumbered(sender peerDevice, p *payload) {
 	switch {
 	case p.Type == "accept" && s.inviter && s.bound == nil && !s.ended:
 		if s.device.isTrusted(sender.user, sender.master) {
-			s.bound, s.started, s.resend = &sender, true, backoff{}
+			s.bound = &sender
+			s.started = true
+			s.resend = backoff{}
 			s.device.linkTo(sender).pass = p.Pass
 		}
 	case p.Type == "accept" && s.inviter && !s.isBoundTo(sender):
@@ -105,10 +108,12 @@ func (s *SecretChat) receiveUnnumbered(sender peerDevice, p *payload) {
 	case p.Type == "close" && !s.started:
 		delete(s.device.secrets, s.id)
 	case p.Type == "close": // The other device no longer knows the chat.
-		s.ended, s.outbox = true, nil
+		s.ended = true
+		s.outbox = nil
 	case p.Type == "ack":
 		before := len(s.outbox)
-		if s.outbox = slices.DeleteFunc(s.outbox, func(e secretEvent) bool { return e.N <= p.Through }); len(s.outbox) < before {
+		s.outbox = slices.DeleteFunc(s.outbox, func(e secretEvent) bool { return e.N <= p.Through })
+		if len(s.outbox) < before {
 			s.resend = backoff{}
 			s.resend.attempted(s.device.cfg.Now())
 		}
@@ -122,7 +127,8 @@ func (d *Device) receiveRetry(sender peerDevice) {
 		case s.isBoundTo(sender) && !s.started:
 			s.reply(sender, "accept")
 		case s.isBoundTo(sender), s.bound == nil && s.peer == sender.user:
-			s.sentTo, s.resend = 0, backoff{}
+			s.sentTo = 0
+			s.resend = backoff{}
 		}
 	}
 }
@@ -130,7 +136,8 @@ func (d *Device) receiveRetry(sender peerDevice) {
 // sync does a secret chat's part of Device.Sync.
 func (s *SecretChat) sync(ctx context.Context) error {
 	s.deleteExpired()
-	if s.blocked = s.sendReplies(ctx); s.blocked == nil && len(s.outbox) > 0 {
+	s.blocked = s.sendReplies(ctx)
+	if s.blocked == nil && len(s.outbox) > 0 {
 		if s.bound == nil {
 			s.blocked = s.invite(ctx)
 		} else {
@@ -201,7 +208,8 @@ func (s *SecretChat) invite(ctx context.Context) error {
 // flush sends the new payloads of the outbox. When a resend is due, it repeats only the last one, so that it
 // does not fill the mailbox of an offline device. That device then acknowledges it, or notices a gap.
 func (s *SecretChat) flush(ctx context.Context) error {
-	d, due := s.device, s.resend.isDue(s.device.cfg.Now())
+	d := s.device
+	due := s.resend.isDue(s.device.cfg.Now())
 	var events []outgoing
 	for _, e := range s.outbox {
 		if e.N > s.sentTo || due && e.N == s.numbered {
@@ -215,7 +223,8 @@ func (s *SecretChat) flush(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.sentTo = s.numbered; due {
+	s.sentTo = s.numbered
+	if due {
 		s.resend.attempted(d.cfg.Now())
 	}
 	return nil
@@ -230,6 +239,7 @@ func (s *SecretChat) checkDevice(ctx context.Context) error {
 	if slices.Contains(d.users[s.peer].devices, *s.bound) {
 		return nil
 	}
-	s.ended, s.outbox = true, nil
+	s.ended = true
+	s.outbox = nil
 	return ErrEnded
 }

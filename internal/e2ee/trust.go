@@ -56,7 +56,8 @@ func (d *Device) AcceptIdentity(user string) {
 		return
 	}
 	keys := d.users[user]
-	keys.former, keys.pinned = append(keys.former, keys.pinned.master), keys.current
+	keys.former = append(keys.former, keys.pinned.master)
+	keys.pinned = keys.current
 	for _, c := range d.conversations {
 		c.roster = nil
 	}
@@ -104,7 +105,8 @@ const maxBatch = 100
 // fetchKeys updates d.users for the given users.
 func (d *Device) fetchKeys(ctx context.Context, users ...string) error {
 	for len(users) > 0 {
-		req, resp := &pb.GetKeysRequest{UserIds: users[:min(len(users), maxBatch)]}, &pb.GetKeysResponse{}
+		req := &pb.GetKeysRequest{UserIds: users[:min(len(users), maxBatch)]}
+		resp := &pb.GetKeysResponse{}
 		if err := d.call(ctx, "Keys.Get", req, resp); err != nil {
 			return err
 		}

@@ -106,7 +106,8 @@ func (w *writer) writeOtherEntities() error {
 			if done[ref] || ref.Kind == pb.Kind_CONVERSATION && !w.includesConversation(ref.ID) {
 				continue
 			}
-			if done[ref] = true; ref.Kind == pb.Kind_CONVERSATION {
+			done[ref] = true
+			if ref.Kind == pb.Kind_CONVERSATION {
 				err = w.chat(ref)
 			} else {
 				err = w.rows(w.you, ref)

@@ -57,7 +57,8 @@ func do[Resp proto.Message](s *testServer, who, method string, req proto.Message
 	call := &entity.Call{Method: m, To: person(who).Ref(), Caller: person(who), Req: req}
 	if !m.Internal {
 		var refused *entity.Error
-		if call, refused = s.reg.NewCall(m, person(who), req); refused != nil {
+		call, refused = s.reg.NewCall(m, person(who), req)
+		if refused != nil {
 			s.t.Fatalf("%s of %s: %v", method, who, refused)
 		}
 	}
@@ -309,12 +310,14 @@ func TestExport_InterruptedArchiveCannotBeOpened(t *testing.T) {
 	do[*pb.ConnectDeviceResponse](s, "ann", "Devices.Connect", &pb.ConnectDeviceRequest{})
 	team := do[*pb.CreateGroupResponse](s, "ann", "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId
 	s.say("ann", team, "hello")
-	stopped, looks := errors.New("stopped"), 0
+	stopped := errors.New("stopped")
+	looks := 0
 	for after := 0; ; after++ {
 		var out bytes.Buffer
 		looks = 0
 		err := s.write("ann", "en", &out, func() error {
-			if looks++; looks > after {
+			looks++
+			if looks > after {
 				return stopped
 			}
 			return nil
@@ -337,7 +340,8 @@ func TestExport_StopsOnErasure(t *testing.T) {
 	s.say("ann", do[*pb.CreateGroupResponse](s, "ann", "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId, "hello")
 	looks := 0
 	err := s.write("ann", "en", io.Discard, func() error {
-		if looks++; looks == 2 {
+		looks++
+		if looks == 2 {
 			do[*pb.DeleteAccountResponse](s, "ann", "Accounts.Delete", &pb.DeleteAccountRequest{UserId: "ann"})
 		}
 		return nil

@@ -170,8 +170,10 @@ func (w *writer) attach(folder string, place *pb.FilePlace) (a attachment, err e
 // absenceReason turns an expected fetch error into a placeholder that explains the missing file. It
 // returns any other error.
 func (w *writer) absenceReason(ref string, why error) (attachment, error) {
-	a, refused := attachment{Ref: ref}, &entity.Error{Code: entity.Internal}
-	switch errors.As(why, &refused); {
+	a := attachment{Ref: ref}
+	refused := &entity.Error{Code: entity.Internal}
+	errors.As(why, &refused)
+	switch {
 	case errors.Is(why, ErrLost):
 		a.Absent = w.say("This file is missing from the server.")
 	case refused.Code == entity.Expired || refused.Code == entity.NotFound:

@@ -59,7 +59,8 @@ func (w *writer) chat(ref entity.Ref) error {
 			if err := b.message(e, sent); err != nil {
 				return err
 			}
-			c.Messages, c.At = c.Messages+1, e.At
+			c.Messages = c.Messages + 1
+			c.At = e.At
 			if e.By == w.Who.User && !sent.Revoked && sent.Forwarded == nil && (hasPosts || sent.Content.GetPost() != nil) {
 				c.OwnPosts++
 			}
@@ -143,7 +144,8 @@ func storageError(err error) error {
 // withhold strips quotes and other users' content from a message in a protected conversation, which
 // forbids copying.
 func (w *writer) withhold(e *pb.Event, sent *pb.MessageSent) *pb.Event {
-	sent.Replied, sent.RepliedBy = nil, ""
+	sent.Replied = nil
+	sent.RepliedBy = ""
 	if e.By != w.Who.User {
 		sent.Content = nil
 	}
@@ -180,7 +182,8 @@ func (pg *pager) message(e *pb.Event, sent *pb.MessageSent) error {
 	}
 	pg.data.Events = append(pg.data.Events, json.RawMessage(text))
 	pg.data.bytes += len(text)
-	w, m := pg.w, pg.html
+	w := pg.w
+	m := pg.html
 	moment := string(markup(nil).timestamp(e.At))
 	if day := moment[:len("2006-01-02")]; day != pg.day {
 		pg.day = day
@@ -213,7 +216,8 @@ const maxQuote = 200
 func cut(s string) string {
 	n := 0
 	for i := range s {
-		if n++; n > maxQuote {
+		n++
+		if n > maxQuote {
 			return s[:i] + "…"
 		}
 	}

@@ -76,9 +76,11 @@ func (w *writer) loadTitle(id uint64) error {
 	title, peer := "", ""
 	err := w.Source(func(v *entity.View) {
 		dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
-		if peer = dialog.GetPeer(); peer == "" {
+		peer = dialog.GetPeer()
+		if peer == "" {
 			now := entity.AskOptional[*pb.StateResponse](v, &pb.StateRequest{ConversationId: id}) // Fails if the user was never a member.
-			title, peer = now.GetInfo().GetName(), now.GetInfo().GetPageOf()
+			title = now.GetInfo().GetName()
+			peer = now.GetInfo().GetPageOf()
 			if label := "title of " + strings.ToLower(now.GetInfo().GetType().String()); w.say(label) != label {
 				title = w.say(label) // All conversations of this type have the same title.
 			} else if dialog == nil && now == nil {

@@ -65,7 +65,9 @@ func (pg *pager) nextPageIfFull() error {
 		}
 	}
 	pg.page++
-	pg.items, pg.day, pg.open = 1, "", false
+	pg.items = 1
+	pg.day = ""
+	pg.open = false
 	pg.html = pg.w.head(pg.title, pg.pathToRoot())
 	return nil
 }

@@ -67,7 +67,8 @@ func (z *zipWriter) write(entry manifestEntry, method uint16, content io.Reader)
 	if err == nil {
 		entry.Bytes, err = io.Copy(io.MultiWriter(w, sum), content)
 	}
-	if entry.Damaged = errors.Is(err, ErrLost); err != nil && !entry.Damaged {
+	entry.Damaged = errors.Is(err, ErrLost)
+	if err != nil && !entry.Damaged {
 		return fmt.Errorf("write export entry: %w", err) // Omit the file name to keep it out of logs.
 	}
 	entry.SHA256 = hex.EncodeToString(sum.Sum(nil))

@@ -10,7 +10,8 @@ func TestAtRest_EachProtectionHasItsOwnTextInEveryLanguage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	current, seen := AtRest{Threshold: 2, Holders: 3}, map[string]bool{}
+	current := AtRest{Threshold: 2, Holders: 3}
+	seen := map[string]bool{}
 	for _, text := range (*WithPolicy(terms, policyFor(t), func() AtRest { return current }))[0].Texts {
 		for current.Protection = range atRestNotices {
 			notice := current.notice(text.Language)

@@ -48,7 +48,8 @@ func DataInventory(language string, pol *policy.Policy) string {
 	for _, d := range inventoryItems(pol) {
 		if d.retention != life {
 			fmt.Fprintf(&out, "\n\n**%s**\n", d.describe(translate))
-			life, title = d.retention, ""
+			life = d.retention
+			title = ""
 		}
 		if d.title != title {
 			fmt.Fprintf(&out, "\n- %s: ", translate(d.title))
@@ -68,7 +69,8 @@ func DataInventory(language string, pol *policy.Policy) string {
 func (i inventoryItem) describe(translate func(string) string) string {
 	for _, heading := range []string{forDays, afterUse} {
 		days := 0
-		if fmt.Sscanf(i.retention, heading, &days); i.retention == fmt.Sprintf(heading, days) {
+		fmt.Sscanf(i.retention, heading, &days)
+		if i.retention == fmt.Sprintf(heading, days) {
 			return strings.Replace(fmt.Sprintf(translate(heading), days), " 1 days", " 1 day", 1)
 		}
 	}

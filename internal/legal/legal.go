@@ -52,7 +52,8 @@ func Load(folder string, pol *policy.Policy) (*policy.Terms, error) {
 	if folder == DeveloperTerms {
 		files, err = fs.Sub(own, "developers")
 	} else if folder != "" {
-		files, err = os.DirFS(folder), nil
+		files = os.DirFS(folder)
+		err = nil
 	}
 	if err != nil {
 		return nil, err
@@ -97,7 +98,8 @@ func read(files fs.FS, pol *policy.Policy) (*policy.Terms, error) {
 		if err != nil {
 			return nil, err
 		}
-		if version.Number = uint32(n); n > 1 && !version.From.After(terms[n-2].From) {
+		version.Number = uint32(n)
+		if n > 1 && !version.From.After(terms[n-2].From) {
 			return nil, fmt.Errorf("version %d must take effect after version %d", n, n-1)
 		}
 		terms = append(terms, version)
@@ -120,7 +122,8 @@ func readVersion(files fs.FS, folder string, pol *policy.Policy) (v policy.Terms
 	if err := toml.NewDecoder(strings.NewReader(string(about))).DisallowUnknownFields().Decode(&says); err != nil || says.From == (toml.LocalDate{}) {
 		return v, fmt.Errorf("%s/version.toml needs from = YYYY-MM-DD; the only other allowed key is material (%w)", folder, err)
 	}
-	v.From, v.Material = says.From.AsTime(time.UTC), says.Material
+	v.From = says.From.AsTime(time.UTC)
+	v.Material = says.Material
 	names, err := fs.Glob(files, path.Join(folder, "*.md"))
 	if err != nil {
 		return v, err

@@ -139,7 +139,8 @@ func TestDataInventory_PromisesNoDeletionOfRetainedMessages(t *testing.T) {
 	pol, _ := policy.Profile("dev")
 	log := proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table)
 	for life, want := range map[time.Duration]string{policy.Unlimited: "While the chat exists", 72 * time.Hour: "For up to 3 days"} {
-		if entity.MessageTTL.Set(&pol, life); RetentionOf(log, &pol) != want {
+		entity.MessageTTL.Set(&pol, life)
+		if RetentionOf(log, &pol) != want {
 			t.Errorf("messages live %v: %q, want %q", life, RetentionOf(log, &pol), want)
 		}
 	}

@@ -77,8 +77,11 @@ func findBare(text string) (link Link, found bool) {
 		if m == nil {
 			return Link{}, false
 		}
-		from, hostEnd, to := done+m[0], done+m[5], done+m[1]
-		host, isEmail := text[done+m[4]:hostEnd], m[2] >= 0
+		from := done + m[0]
+		hostEnd := done + m[5]
+		to := done + m[1]
+		host := text[done+m[4] : hostEnd]
+		isEmail := m[2] >= 0
 		switch {
 		case from > 0 && strings.IndexByte(`_/\#@`, text[from-1]) >= 0: // part of a name, path, hashtag or mention
 		case isEmail && endsWithWord(host):
@@ -114,7 +117,8 @@ func isRealHost(host string) bool {
 // marks the start of text that follows the link without a space. That text can contain dots, so every
 // label after the first is treated as a possible top-level domain.
 func hostLength(host string) int {
-	start, script := strings.IndexByte(host, '.')+1, ""
+	start := strings.IndexByte(host, '.') + 1
+	script := ""
 	for i, r := range host[start:] {
 		switch {
 		case r == '.':

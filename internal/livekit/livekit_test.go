@@ -29,7 +29,8 @@ func TestToken_GrantsOneRoomBriefly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	claims, key := jwt.MapClaims{}, func(*jwt.Token) (any, error) { return []byte(secret), nil }
+	claims := jwt.MapClaims{}
+	key := func(*jwt.Token) (any, error) { return []byte(secret), nil }
 	if _, err := jwt.ParseWithClaims(token, claims, key, jwt.WithIssuer("key"), jwt.WithSubject("4")); err != nil {
 		t.Fatal(err)
 	}

@@ -211,7 +211,8 @@ func (rr *responseReader) stream(ctx context.Context, body io.Reader, most int) 
 	for lines.Scan() && ctx.Err() == nil {
 		line := bytes.TrimPrefix(lines.Bytes(), []byte("\xef\xbb\xbf"))
 		value, isData := bytes.CutPrefix(line, []byte("data:"))
-		switch value = bytes.TrimSpace(value); {
+		value = bytes.TrimSpace(value)
+		switch {
 		case isData && string(value) == "[DONE]" && len(data) == 0:
 			rr.silence.Reset(lingerTime)
 			_, _ = io.CopyN(io.Discard, body, firstLineBytes) // Best effort: the answer is already complete.
@@ -246,7 +247,8 @@ func (rr *responseReader) addChunk(c *chunk) error {
 		return &ProviderError{Status: http.StatusOK, Transient: true, reason: "the response contains an error"}
 	}
 	if u := c.Usage; u != nil {
-		rr.result.PromptTokens, rr.result.CompletionTokens = min(max(u.Prompt, 0), maxTokens), min(max(u.Completion, 0), maxTokens)
+		rr.result.PromptTokens = min(max(u.Prompt, 0), maxTokens)
+		rr.result.CompletionTokens = min(max(u.Completion, 0), maxTokens)
 	}
 	before := rr.size + rr.hidden
 	for _, choice := range c.Choices {
@@ -311,7 +313,8 @@ func (rr *responseReader) addToolCalls(d *delta) error {
 		}
 		at := slices.IndexFunc(rr.calls, func(c *partialToolCall) bool { return c.index == index })
 		if at < 0 {
-			at, rr.calls = len(rr.calls), append(rr.calls, &partialToolCall{index: index})
+			at = len(rr.calls)
+			rr.calls = append(rr.calls, &partialToolCall{index: index})
 		}
 		c := rr.calls[at]
 		rr.size -= len(c.id) + len(c.name) + len(c.arguments)
@@ -340,7 +343,8 @@ func (rr *responseReader) end(err error) (Result, error) {
 	for i, c := range rr.calls {
 		r.ToolCalls = append(r.ToolCalls, ToolCall{cmp.Or(c.id, fmt.Sprint("call_", i)), "function", FunctionCall{c.name, string(c.arguments)}})
 	}
-	switch r.Finish = rr.result.Finish; {
+	r.Finish = rr.result.Finish
+	switch {
 	case r.Finish == FinishLength, r.Finish == FinishFiltered:
 	case len(r.ToolCalls) > 0:
 		r.Finish = FinishTools

@@ -48,7 +48,10 @@ func connect(t *testing.T, s *fake.Server, l llm.Limits) *llm.Client {
 }
 
 func scripted(h http.HandlerFunc) *fake.Server {
-	return &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool { h(w, r); return true }}
+	return &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+		h(w, r)
+		return true
+	}}
 }
 
 func question(text string) llm.Request {
@@ -82,7 +85,8 @@ func streams(beginning string, rest ...string) http.HandlerFunc {
 		w.Header().Set("Content-Type", "text/event-stream")
 		fmt.Fprint(w, beginning)
 		for w.(http.Flusher).Flush(); len(rest) > 0 && r.Context().Err() == nil; w.(http.Flusher).Flush() {
-			if fmt.Fprint(w, rest[0]); rest[0] == "" {
+			fmt.Fprint(w, rest[0])
+			if rest[0] == "" {
 				<-r.Context().Done()
 			}
 		}
@@ -125,7 +129,8 @@ func sameError(t *testing.T, got, want error) {
 
 func TestChat_MisbehavingServers(t *testing.T) {
 	const jsonType, complaint = "application/json", `{"error":{"message":"` + secret + key + `"}}`
-	brokenOff, malformed := &llm.ProviderError{Status: 200, Transient: true}, &llm.ProviderError{Status: 200}
+	brokenOff := &llm.ProviderError{Status: 200, Transient: true}
+	malformed := &llm.ProviderError{Status: 200}
 	cases := []struct {
 		name   string
 		server http.HandlerFunc
@@ -183,7 +188,8 @@ func TestChat_MisbehavingServers(t *testing.T) {
 			}
 			s := scripted(c.server)
 			text, r, err := chat(t, connect(t, s, l), question("hello"))
-			if sameError(t, err, c.err); text != c.text || (r.Finish == "") != (err != nil) || len(s.Requests()) != 1 {
+			sameError(t, err, c.err)
+			if text != c.text || (r.Finish == "") != (err != nil) || len(s.Requests()) != 1 {
 				t.Errorf("text = %q, result = %+v after %d requests, want %q after one", text, r, len(s.Requests()), c.text)
 			}
 		})
@@ -209,14 +215,16 @@ func TestChat_RejectsHugeLine(t *testing.T) {
 
 func TestChat_SlowStreamTimesOut(t *testing.T) {
 	text, r, err := chat(t, connect(t, &fake.Server{Pace: time.Millisecond}, llm.Limits{Total: time.Second}), question("never stop"))
-	if sameError(t, err, llm.ErrTooLong); !strings.HasPrefix(text, fake.Preface+" 1 2") || r.CompletionTokens == 0 || r.PromptTokens == 0 {
+	sameError(t, err, llm.ErrTooLong)
+	if !strings.HasPrefix(text, fake.Preface+" 1 2") || r.CompletionTokens == 0 || r.PromptTokens == 0 {
 		t.Errorf("text = %.50q, result = %+v, want the beginning and estimated tokens", text, r)
 	}
 }
 
 func TestChat_SlowReaderIsNotIdleTimeout(t *testing.T) {
 	const silence = 500 * time.Millisecond
-	c, first := connect(t, &fake.Server{Pace: time.Millisecond}, llm.Limits{Silence: silence}), true
+	c := connect(t, &fake.Server{Pace: time.Millisecond}, llm.Limits{Silence: silence})
+	first := true
 	_, err := c.Chat(t.Context(), question("count to 3"), func(string) error {
 		if first {
 			first = false
@@ -228,13 +236,19 @@ func TestChat_SlowReaderIsNotIdleTimeout(t *testing.T) {
 }
 
 func TestChat_CallerCanCancel(t *testing.T) {
-	c, enough := connect(t, fake.New(), llm.Limits{}), errors.New("enough")
+	c := connect(t, fake.New(), llm.Limits{})
+	enough := errors.New("enough")
 	_, err := c.Chat(t.Context(), question("never stop"), func(string) error { return enough })
 	sameError(t, err, enough)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	pieces := 0
-	_, err = c.Chat(ctx, question("never stop"), func(string) error { pieces++; cancel(enough); return nil })
-	if sameError(t, err, enough); pieces != 1 {
+	_, err = c.Chat(ctx, question("never stop"), func(string) error {
+		pieces++
+		cancel(enough)
+		return nil
+	})
+	sameError(t, err, enough)
+	if pieces != 1 {
 		t.Errorf("pieces = %d, want none after the end", pieces)
 	}
 }

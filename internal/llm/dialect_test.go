@@ -40,7 +40,8 @@ func TestChat_AdaptsToRejectedParameters(t *testing.T) {
 				}
 				return false
 			}
-			client, req := connect(t, s, llm.Limits{}), question("repeat: Six")
+			client := connect(t, s, llm.Limits{})
+			req := question("repeat: Six")
 			req.MaxTokens = 50
 			for range 2 {
 				if _, _, err := chat(t, client, req); !strings.HasSuffix(fmt.Sprint(err), c.err) {

@@ -70,7 +70,8 @@ func TestClient_LimitsUnstreamedResponses(t *testing.T) {
 	_, err = c.Transcribe(t.Context(), llm.Audio{})
 	sameError(t, err, llm.ErrTooLong)
 	text, err := connect(t, fake.New(), llm.Limits{Bytes: 4}).Transcribe(t.Context(), llm.Audio{})
-	if sameError(t, err, llm.ErrTooLarge); text != "I am" {
+	sameError(t, err, llm.ErrTooLarge)
+	if text != "I am" {
 		t.Errorf("transcript = %q, want its first four bytes", text)
 	}
 }

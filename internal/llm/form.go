@@ -16,7 +16,8 @@ const maxFormReplyBytes = 1 << 20
 func (c *Client) PostForm(ctx context.Context, path string, form url.Values, reply any) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.limits.FirstToken, ErrSilent)
 	defer cancel()
-	method, body := http.MethodPost, form.Encode()
+	method := http.MethodPost
+	body := form.Encode()
 	if form == nil {
 		method = http.MethodGet
 	}

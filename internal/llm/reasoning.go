@@ -35,10 +35,13 @@ func (f *reasoningFilter) add(text string) string {
 	}
 	for f.pending += text; f.skipBlock(); {
 		rest := strings.TrimLeft(f.pending, " \t\r\n")
-		f.space, f.pending = append(f.space, f.pending[:len(f.pending)-len(rest)]...), rest
+		f.space = append(f.space, f.pending[:len(f.pending)-len(rest)]...)
+		f.pending = rest
 		for _, tag := range reasoningTags {
 			if inside, ok := strings.CutPrefix(rest, tag.open); ok {
-				f.pending, f.closeTag, f.sawBlock = inside, tag.close, true
+				f.pending = inside
+				f.closeTag = tag.close
+				f.sawBlock = true
 			} else if strings.HasPrefix(tag.open, rest) {
 				return ""
 			}

@@ -22,7 +22,8 @@ func TestChat_DropsLeadingReasoningAtAnyChunkSize(t *testing.T) {
 		events := ""
 		for rest := req.Messages[0].Content; rest != ""; {
 			n := min(req.MaxTokens, len(rest))
-			events, rest = events+piece(strings.ReplaceAll(rest[:n], "\n", `\n`)), rest[n:]
+			events = events + piece(strings.ReplaceAll(rest[:n], "\n", `\n`))
+			rest = rest[n:]
 		}
 		streams(events+done)(w, r)
 	}), llm.Limits{Bytes: 40})
@@ -78,7 +79,8 @@ func TestChat_ReasoningFormats(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, _, err := chat(t, connect(t, scripted(c.server), llm.Limits{Bytes: 100}), question("When?"))
-			if sameError(t, err, c.err); got != c.text {
+			sameError(t, err, c.err)
+			if got != c.text {
 				t.Errorf("text = %q, want %q", got, c.text)
 			}
 		})

@@ -80,7 +80,8 @@ func (j *utf8Joiner) put(b byte) {
 func (j *utf8Joiner) putUnit(unit rune) {
 	const firstLow = 0xDC00
 	if pair := utf16.DecodeRune(j.high, unit); pair != utf8.RuneError {
-		j.held, j.high = utf8.AppendRune(j.held, pair), 0
+		j.held = utf8.AppendRune(j.held, pair)
+		j.high = 0
 		return
 	}
 	j.dropHalf()
@@ -93,7 +94,8 @@ func (j *utf8Joiner) putUnit(unit rune) {
 
 func (j *utf8Joiner) dropHalf() {
 	if j.high != 0 {
-		j.held, j.high = append(j.held, replacement...), 0
+		j.held = append(j.held, replacement...)
+		j.high = 0
 	}
 }
 

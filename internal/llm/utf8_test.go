@@ -20,7 +20,8 @@ func FuzzUTF8Joiner(f *testing.F) {
 				return
 			}
 			text := m.add(q)
-			if got += text; !utf8.ValidString(text) {
+			got += text
+			if !utf8.ValidString(text) {
 				t.Fatalf("piece = %q, want valid UTF-8", text)
 			}
 		}

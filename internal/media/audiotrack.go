@@ -19,7 +19,8 @@ type audioTrack struct {
 
 // add reads the packet at [from, to). If the track exceeds a limit, it sets file.err.
 func (t *audioTrack) add(from, to int64) {
-	switch t.bytes += to - from; {
+	t.bytes += to - from
+	switch {
 	case t.bytes > maxSpeechBytes || len(t.packets) == maxPackets:
 		t.file.err = ErrSpeechTooLarge
 	case from < 0 || to > t.file.size || t.bytes > t.file.size || from == to:
@@ -41,18 +42,21 @@ func (t *audioTrack) addChunk(c sampleChunk) {
 
 // webmAudio returns the first audio track of a WebM file, or the zero Speech if it is not Opus.
 func webmAudio(c *container) Speech {
-	p, audio := &matroskaParser{container: c}, &audioTrack{file: c}
+	p := &matroskaParser{container: c}
+	audio := &audioTrack{file: c}
 	var head []byte
 	var number uint64
 	for at := int64(0); at < c.size && c.count(1); {
 		e := p.elementAt(at, c.size)
-		switch at = e.end; e.id {
+		at = e.end
+		switch e.id {
 		case webmSegment, webmTracks, webmCluster, webmBlockGroup:
 			at = e.body // Descend into the children, ignoring the size, which live recorders leave unknown.
 		case webmTrack:
 			if number == 0 && p.number(e, webmTrackType) == webmAudioTrack {
 				private := p.child(e, webmCodecPrivate)
-				number, head = p.number(e, webmTrackNumber), c.read(private.body, private.end, maxCodecHeaderBytes)
+				number = p.number(e, webmTrackNumber)
+				head = c.read(private.body, private.end, maxCodecHeaderBytes)
 			}
 		case webmBlock, webmSimpleBlock:
 			// A block starts with its track number, a 2-byte timestamp and flags.
@@ -75,7 +79,8 @@ func webmAudio(c *container) Speech {
 // none.
 func mp4Audio(c *container) Speech {
 	const maxDecodedBytes = 2 << 20 // twice the sample tables of a 10-minute video
-	m, audio := &boxReader{c, maxDecodedBytes}, &audioTrack{file: c}
+	m := &boxReader{c, maxDecodedBytes}
+	audio := &audioTrack{file: c}
 	movie := m.find(m.root(), "moov")
 	for track := range m.named(movie, "trak") {
 		formats := m.find(track, "mdia", "minf", "stbl", "stsd").skip(8)

@@ -45,7 +45,8 @@ func (s *colorSpace) thumbnailFormat(in *source, opaque bool) (f thumbnailFormat
 	profile, _ := io.ReadAll(io.LimitReader(s.profile.reader(in), maxThumbnailProfileBytes+1)) // Errors are stored in in.err.
 	f.grey = opaque && hasAt(profile, modelAt, "GRAY")
 	if len(profile) > maxThumbnailProfileBytes || !f.grey && !hasAt(profile, modelAt, "RGB ") {
-		f.changesColors, profile = len(profile) > 0, nil
+		f.changesColors = len(profile) > 0
+		profile = nil
 	}
 	if opaque && !s.needsPNG() {
 		f.mime, f.header = "image/jpeg", jpegProfile(profile)
@@ -89,9 +90,11 @@ func (f thumbnailFormat) encode(m image.Image) (_ []byte, err error) {
 	var file bytes.Buffer
 	var headerAt int
 	if f.mime == "image/png" {
-		headerAt, err = pngHeadBytes, png.Encode(&file, m)
+		headerAt = pngHeadBytes
+		err = png.Encode(&file, m)
 	} else {
-		headerAt, err = 2, jpeg.Encode(&file, m, &jpeg.Options{Quality: thumbnailQuality})
+		headerAt = 2
+		err = jpeg.Encode(&file, m, &jpeg.Options{Quality: thumbnailQuality})
 	}
 	if err != nil {
 		return nil, err

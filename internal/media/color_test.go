@@ -12,9 +12,13 @@ func TestThumbnail_RepeatsColourSpace(t *testing.T) {
 	m := quarters(960, 640, upright)
 	grey := image.NewGray(m.Rect)
 	draw.Draw(grey, m.Rect, m, image.Point{}, draw.Src)
-	jpg, png := asJPEG(t, m), asPNG(t, m)
-	large, greyProfile := slices.Concat(profile, make([]byte, profilePartBytes)), jpegProfile(patch(profile, 16, "GRAY"))
-	linear, primaries, cicp := chunk("gAMA", numbers(100_000)), chunk("cHRM", numbers(1, 2, 3, 4, 5, 6, 7, 8)), chunk("cICP", "\x0c\x0d\x00\x01")
+	jpg := asJPEG(t, m)
+	png := asPNG(t, m)
+	large := slices.Concat(profile, make([]byte, profilePartBytes))
+	greyProfile := jpegProfile(patch(profile, 16, "GRAY"))
+	linear := chunk("gAMA", numbers(100_000))
+	primaries := chunk("cHRM", numbers(1, 2, 3, 4, 5, 6, 7, 8))
+	cicp := chunk("cICP", "\x0c\x0d\x00\x01")
 	for name, c := range map[string]struct {
 		file, want []byte
 		mime       string

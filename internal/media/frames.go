@@ -37,7 +37,9 @@ func mp3FrameBytes(h []byte) int64 {
 	if len(h) < 4 || h[0] != 0xff || h[1]&0xe6 != 0xe2 {
 		return 0
 	}
-	version, bitrate, rate := h[1]>>3&3, h[2]>>4, h[2]>>2&3
+	version := h[1] >> 3 & 3
+	bitrate := h[2] >> 4
+	rate := h[2] >> 2 & 3
 	if version == 1 || bitrate == 0 || bitrate == 15 || rate == 3 {
 		return 0
 	}

@@ -75,7 +75,8 @@ func (p *parsedImage) gifExtension(c *cursor, control *splicedFile) error {
 	case (first == "NETSCAPE2.0" || first == "ANIMEXTS1.0") && length == 19: // loop count
 		p.clean.keep(from, c.at)
 	case first == "ICCRGBG1012" && p.frames == 0:
-		if p.clean.keep(from, c.at); p.clean.size > maxProfileBytes {
+		p.clean.keep(from, c.at)
+		if p.clean.size > maxProfileBytes {
 			return errLargeProfile
 		}
 	}

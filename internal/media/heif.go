@@ -60,7 +60,8 @@ func (p *mp4Parser) imageItems(iinf box) (isImage map[uint64]bool, anyCoded bool
 		if version >= 2 {
 			itemType := string(big.AppendUint32(nil, uint32(p.take(fields, 4))))
 			coded := slices.Contains(codedItems, itemType)
-			isImage[id], anyCoded = coded || slices.Contains(derivedItems, itemType), anyCoded || coded
+			isImage[id] = coded || slices.Contains(derivedItems, itemType)
+			anyCoded = anyCoded || coded
 			if !isImage[id] {
 				p.patch(fields.from-4, "free")
 			}
@@ -77,12 +78,18 @@ func (p *mp4Parser) extents(meta box) iter.Seq2[uint64, span] {
 		idat := p.find(meta, "idat")
 		version, fields := p.fullBox(p.find(meta, "iloc"))
 		widths := int64(p.take(fields, 2))
-		offsetBytes, lengthBytes, baseBytes, indexBytes, methodBytes := widths>>12, widths>>8&15, widths>>4&15, widths&15, int64(2)
+		offsetBytes := widths >> 12
+		lengthBytes := widths >> 8 & 15
+		baseBytes := widths >> 4 & 15
+		indexBytes := widths & 15
+		methodBytes := int64(2)
 		if version == 0 {
 			indexBytes, methodBytes = 0, 0
 		}
 		for items := p.take(fields, idBytes(version > 1)); items > 0 && p.count(1); items-- {
-			id, method, dataReference := p.take(fields, idBytes(version > 1)), p.take(fields, methodBytes)&15, p.take(fields, 2)
+			id := p.take(fields, idBytes(version > 1))
+			method := p.take(fields, methodBytes) & 15
+			dataReference := p.take(fields, 2)
 			if version > 2 || method > inIdat || dataReference != 0 {
 				p.refuse("an item is stored in another item or file")
 			}

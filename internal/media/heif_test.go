@@ -35,7 +35,8 @@ var heifHead = atom("ftyp", "heic", numbers(0)) + atom("mdat", pixels, canary, c
 
 func TestHEIF_KeepsOnlyImages(t *testing.T) {
 	both := []int{36, 30}
-	still, video := itemBox("Exif", 0, both), fileType+atom("moov", track("vide"))+atom("mdat", canary)
+	still := itemBox("Exif", 0, both)
+	video := fileType + atom("moov", track("vide")) + atom("mdat", canary)
 	frames := track("pict", atom("stco", numbers(0, 1, 24)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stsz", numbers(0, 6, 1)))
 	for name, rest := range map[string]string{
 		"Exif in two extents": still,

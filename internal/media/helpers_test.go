@@ -42,10 +42,12 @@ func sample(t testing.TB, name string) []byte {
 
 // quarters draws an image, with grain that makes it as hard to compress as a photo.
 func quarters(width, height int, colours [4]color.NRGBA) *image.NRGBA {
-	m, random := image.NewNRGBA(image.Rect(0, 0, width, height)), rand.New(rand.NewPCG(1, 2))
+	m := image.NewNRGBA(image.Rect(0, 0, width, height))
+	random := rand.New(rand.NewPCG(1, 2))
 	for y := range height {
 		for x := range width {
-			c, grain := colours[2*x/width+2*(2*y/height)], byte(random.Uint32()&15)
+			c := colours[2*x/width+2*(2*y/height)]
+			grain := byte(random.Uint32() & 15)
 			m.SetNRGBA(x, y, color.NRGBA{c.R ^ grain, c.G ^ grain, c.B ^ grain, c.A})
 		}
 	}
@@ -75,7 +77,8 @@ func asGIF(t testing.TB, frames ...image.Rectangle) []byte {
 				m.SetColorIndex(x, y, byte(x/48+2*(y/32)+i)%4)
 			}
 		}
-		g.Image, g.Delay = append(g.Image, m), append(g.Delay, 10+i)
+		g.Image = append(g.Image, m)
+		g.Delay = append(g.Delay, 10+i)
 	}
 	var b bytes.Buffer
 	must(t, gif.EncodeAll(&b, g))

@@ -98,7 +98,8 @@ func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, siz
 		return ImageInfo{}, in.classifyError(err)
 	}
 	info, thumbnails, err := p.thumbnails(first, in)
-	if in.lease = nil; err != nil || in.err != nil {
+	in.lease = nil
+	if err != nil || in.err != nil {
 		return ImageInfo{}, cmp.Or(in.err, err)
 	}
 	p.clean.add(thumbnails)
@@ -175,14 +176,16 @@ func (p *parsedImage) countFrame(x, y, width, height int64) error {
 		return errors.New("frame is outside the image bounds")
 	}
 	p.frames++
-	if p.framePixels += width * height; p.frames > MaxFrames || p.framePixels > maxFramePixels {
+	p.framePixels += width * height
+	if p.frames > MaxFrames || p.framePixels > maxFramePixels {
 		return fmt.Errorf("%w: too many frames", ErrTooManyPixels)
 	}
 	return nil
 }
 
 func (p *parsedImage) countSegment() error {
-	if p.segments++; p.segments > maxSegments {
+	p.segments++
+	if p.segments > maxSegments {
 		return fmt.Errorf("%w: more than %d segments", ErrTooManyPixels, maxSegments)
 	}
 	return nil
@@ -193,7 +196,8 @@ var errLargeProfile = fmt.Errorf("%w: color profile exceeds %d MiB", ErrTooManyP
 func (p *parsedImage) firstFrame(in *source) (first image.Image, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			first, err = nil, fmt.Errorf("decoder panicked: %v", r)
+			first = nil
+			err = fmt.Errorf("decoder panicked: %v", r)
 		}
 	}()
 	if p.finish != nil {

@@ -215,7 +215,8 @@ func TestThumbnail_LossyWebPHasFullRange(t *testing.T) {
 }
 
 func TestImage_KeepsColourProfiles(t *testing.T) {
-	inJPEG, inPNG := segment(markProfile, profilePrefix+"\x01\x01"+string(profile)), pngProfile(profile)
+	inJPEG := segment(markProfile, profilePrefix+"\x01\x01"+string(profile))
+	inPNG := pngProfile(profile)
 	got := clean(t, insert(asJPEG(t, quarters(480, 320, upright)), 2, inJPEG))
 	if !bytes.Contains(got.image, inJPEG) || !bytes.Contains(got.small, inJPEG) {
 		t.Error("a JPEG or its thumbnail has lost the profile")
@@ -242,10 +243,14 @@ func pngOfSize(t testing.TB, width, height uint32, depth byte) []byte {
 }
 
 func TestImage_RejectsBombsCheaply(t *testing.T) {
-	jpg, png, gif := sample(t, "progressive.jpg"), asPNG(t, quarters(96, 64, upright)), asGIF(t, image.Rect(0, 0, 1, 1))
+	jpg := sample(t, "progressive.jpg")
+	png := asPNG(t, quarters(96, 64, upright))
+	gif := asGIF(t, image.Rect(0, 0, 1, 1))
 	lossless, animated := sample(t, "lossless.webp"), sample(t, "animated.webp")
-	size, scan := bytes.Index(jpg, []byte{0xff, markProgressive})+5, jpg[bytes.LastIndex(jpg, []byte{0xff, markScan}):len(jpg)-2]
-	frame, large := gif[bytes.LastIndexByte(gif, gifFrame):len(gif)-1], "\x00\x10\x00\x10"
+	size := bytes.Index(jpg, []byte{0xff, markProgressive}) + 5
+	scan := jpg[bytes.LastIndex(jpg, []byte{0xff, markScan}) : len(jpg)-2]
+	frame := gif[bytes.LastIndexByte(gif, gifFrame) : len(gif)-1]
+	large := "\x00\x10\x00\x10"
 	control := func(width string) []byte {
 		return chunk("fcTL", "\x00\x00\x00\x00"+width+"\x00\x00\x00\x01"+strings.Repeat("\x00", 14))
 	}
@@ -357,13 +362,15 @@ func TestImage_ReportsIOAndContextErrors(t *testing.T) {
 				ctx, cancel := context.WithCancel(t.Context())
 				reads := 0
 				_, err := new(Cleaner).Image(ctx, io.Discard, readerAt{pair[1], func() error {
-					if reads++; reads != good+1 {
+					reads++
+					if reads != good+1 {
 						return nil
 					}
 					cancel()
 					return want
 				}}, int64(len(pair[1])))
-				if cancel(); reads <= good {
+				cancel()
+				if reads <= good {
 					must(t, err)
 					break
 				}
@@ -399,7 +406,8 @@ func TestScheduler_BoundsWaitForResources(t *testing.T) {
 	for name, c := range map[string]*Cleaner{"cores": {Cores: 2}, "memory": {Cores: 5, MemoryBytes: 10 << 20}} {
 		synctest.Test(t, func(t *testing.T) {
 			const count = 2 + maxWaiting + 1
-			g, results := gate{make(chan struct{}), make(chan struct{}, count)}, make(chan error, count)
+			g := gate{make(chan struct{}), make(chan struct{}, count)}
+			results := make(chan error, count)
 			var all sync.WaitGroup
 			for range count {
 				all.Go(func() {
@@ -468,7 +476,8 @@ func BenchmarkImage(b *testing.B) {
 // BenchmarkShrink compares shrink with the scaler of x/image.
 func BenchmarkShrink(b *testing.B) {
 	m := image.NewYCbCr(image.Rect(0, 0, 4032, 3024), image.YCbCrSubsampleRatio420)
-	to, part := image.NewRGBA(image.Rect(0, 0, 1280, 960)), image.Rect(0, 0, 2048, 1536)
+	to := image.NewRGBA(image.Rect(0, 0, 1280, 960))
+	part := image.Rect(0, 0, 2048, 1536)
 	for name, f := range map[string]func(){
 		"shrink/4032": func() { shrink(m, m.Rect, MediumSide, always) },
 		"scaler/4032": func() { draw.CatmullRom.Scale(to, to.Rect, m, m.Rect, draw.Src, nil) },
@@ -493,7 +502,8 @@ func processorTime(b *testing.B) time.Duration {
 
 func TestScheduler_OrdinaryImageWaitsForOneCostlyImage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, order := &Cleaner{Cores: 1}, make(chan bool, 11)
+		c := &Cleaner{Cores: 1}
+		order := make(chan bool, 11)
 		for i := range cap(order) {
 			go func() {
 				turn, err := c.newLease(t.Context(), 1, i < 10)

@@ -111,14 +111,16 @@ func (c *container) ReadAt(p []byte, at int64) (n int, err error) {
 			return n, io.EOF
 		}
 		if at < c.cacheAt || at >= c.cacheAt+int64(len(c.cache)) {
-			c.cache, c.cacheAt = slices.Grow(c.cache[:0], cacheBytes)[:min(cacheBytes, c.size-at)], at
+			c.cache = slices.Grow(c.cache[:0], cacheBytes)[:min(cacheBytes, c.size-at)]
+			c.cacheAt = at
 			if got, err := c.r.ReadAt(c.cache, at); got < len(c.cache) {
 				c.err = fmt.Errorf("read the file: %w", err)
 				break
 			}
 		}
 		copied := copy(p[n:], c.cache[at-c.cacheAt:])
-		n, at = n+copied, at+int64(copied)
+		n = n + copied
+		at = at + int64(copied)
 	}
 	return n, c.err
 }
@@ -141,7 +143,8 @@ func (c *container) take(s *span, width int64) (n uint64) {
 
 // count subtracts n from partsLeft, and reports whether parsing can continue.
 func (c *container) count(n int64) bool {
-	if c.partsLeft -= n; c.partsLeft < 0 {
+	c.partsLeft -= n
+	if c.partsLeft < 0 {
 		c.refuse("too many parts")
 	}
 	return c.err == nil
@@ -184,11 +187,14 @@ func (c *container) overwrite(f File, edits []edit) error {
 	slices.SortFunc(edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
 	have, want := make([]byte, bufferBytes), make([]byte, bufferBytes)
 	for len(edits) > 0 {
-		from, to, n := edits[0].from, edits[0].to, 1
+		from := edits[0].from
+		to := edits[0].to
+		n := 1
 		for ; n < len(edits) && edits[n].to <= from+bufferBytes; n++ {
 			to = max(to, edits[n].to)
 		}
-		have, want = have[:to-from], want[:to-from]
+		have = have[:to-from]
+		want = want[:to-from]
 		if _, err := c.r.ReadAt(have, from); err != nil {
 			return err
 		}
@@ -197,7 +203,8 @@ func (c *container) overwrite(f File, edits []edit) error {
 			clear(want[e.from-from : e.to-from])
 			copy(want[e.from-from:], e.text)
 		}
-		if edits = edits[n:]; bytes.Equal(have, want) {
+		edits = edits[n:]
+		if bytes.Equal(have, want) {
 			continue
 		}
 		if _, err := f.WriteAt(want, from); err != nil {

@@ -64,8 +64,10 @@ func (p *parsedImage) parseJPEG(c *cursor) error {
 		if err := errors.Join(p.countSegment(), w.segment(marker, data, from, c.at)); err != nil {
 			return err
 		}
-		isScan, scanFrom := marker == markScan, c.at
-		if marker = nextMarker(c); isScan && c.err == nil {
+		isScan := marker == markScan
+		scanFrom := c.at
+		marker = nextMarker(c)
+		if isScan && c.err == nil {
 			w.body.keep(scanFrom, c.at-2)
 		}
 	}
@@ -120,7 +122,8 @@ func (p *jpegParser) segment(marker byte, data []byte, from, to int64) error {
 		p.body.keep(from, to)
 		return p.frame(data, marker == markProgressive)
 	case marker == markScan:
-		if p.passes++; p.passes > maxScans {
+		p.passes++
+		if p.passes > maxScans {
 			return fmt.Errorf("%w: more than %d scans", ErrTooManyPixels, maxScans)
 		}
 		// Go 1.26's decoder miscounts restart intervals in a scan that contains only one of the p.fine
@@ -128,7 +131,8 @@ func (p *jpegParser) segment(marker byte, data []byte, from, to int64) error {
 		// block.
 		if p.restarts && !p.coarse && len(data) > 1 && data[0] == 1 && slices.Contains(p.fine, data[1]) {
 			still := p.file()
-			p.still, p.coarse = &still, true
+			p.still = &still
+			p.coarse = true
 		}
 		p.body.keep(from, to)
 	case marker == markInterval:
@@ -144,7 +148,8 @@ func (p *jpegParser) segment(marker byte, data []byte, from, to int64) error {
 	case marker == markExif && hasAt(data, 0, exifPrefix) && p.orientation == 0:
 		p.orientation = readOrientation(data)
 	case marker == markProfile && hasAt(data, 0, profilePrefix):
-		if p.profileBytes += len(data); p.profileBytes > maxProfileBytes {
+		p.profileBytes += len(data)
+		if p.profileBytes > maxProfileBytes {
 			return errLargeProfile
 		}
 		if part := data[len(profilePrefix):]; len(part) > 2 { // The first two bytes are the sequence number and part count.
@@ -168,7 +173,8 @@ func (p *jpegParser) frame(data []byte, progressive bool) error {
 		return errors.New("zero width or height")
 	}
 	// The decoder derives the size of a minimum coded unit from the first component's sampling factors.
-	across, down := 8*max(1, int64(data[7]>>4)), 8*max(1, int64(data[7]&15))
+	across := 8 * max(1, int64(data[7]>>4))
+	down := 8 * max(1, int64(data[7]&15))
 	units := (width/across + 1) * (height/down + 1)
 	for component := range slices.Chunk(data[6:], 3) {
 		p.decoderBytes += units * 64 * int64(component[1]>>4) * int64(component[1]&15)

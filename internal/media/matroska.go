@@ -146,7 +146,8 @@ func (p *matroskaParser) isMetadata(e element) bool {
 func (p *matroskaParser) addTrack(e element) {
 	trackType := p.number(e, webmTrackType)
 	p.played[p.number(e, webmTrackNumber)] = trackType == webmVideoTrack || trackType == webmAudioTrack
-	p.hasVideo, p.hasAudio = p.hasVideo || trackType == webmVideoTrack, p.hasAudio || trackType == webmAudioTrack
+	p.hasVideo = p.hasVideo || trackType == webmVideoTrack
+	p.hasAudio = p.hasAudio || trackType == webmAudioTrack
 	p.count(storedElementCost)
 }
 

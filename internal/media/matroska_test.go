@@ -26,7 +26,8 @@ var (
 )
 
 func TestMatroska_KeepsOnlyVideoAndAudio(t *testing.T) {
-	cluster, live := ebml(webmCluster, ebmlFrame), unsized(webmCluster, ebmlFrame)
+	cluster := ebml(webmCluster, ebmlFrame)
+	live := unsized(webmCluster, ebmlFrame)
 	whole := ebml(webmSegment, ebmlTracks, ebmlTags, ebml(webmCluster, ebmlFrame, ebml(webmSimpleBlock, "\x81", zeros(20))))
 	for name, segment := range map[string]string{
 		"tags before and after":   ebml(webmSegment, ebmlTags, ebmlTracks, cluster, ebmlTags),

@@ -84,7 +84,8 @@ func (m *boxReader) find(parent box, path ...string) box {
 // decode reads the fields of b into dst. The zero box leaves dst unchanged.
 func (m *boxReader) decode(b box, dst mp4.IBox) {
 	size := b.end - b.body
-	if m.bytesLeft -= size; m.bytesLeft < 0 {
+	m.bytesLeft -= size
+	if m.bytesLeft < 0 {
 		m.refuse("sample tables are too large")
 	}
 	if b.name == "" || m.err != nil {

@@ -36,8 +36,11 @@ func oggPackets(file []byte) (head []byte, packets [][]byte) {
 		b = b[oggHeadBytes+len(lengths):]
 		for _, n := range lengths {
 			segment := b[:min(int(n), len(b))]
-			if packet, b = append(packet, segment...), b[len(segment):]; n < oggFull && len(segment) == int(n) {
-				packets, packet = append(packets, packet), nil
+			packet = append(packet, segment...)
+			b = b[len(segment):]
+			if n < oggFull && len(segment) == int(n) {
+				packets = append(packets, packet)
+				packet = nil
 			}
 		}
 	}
@@ -102,7 +105,8 @@ type oggWriter struct {
 
 func (w *oggWriter) add(packet []byte, samples int64) {
 	w.lengths = append(append(w.lengths, bytes.Repeat([]byte{oggFull}, len(packet)/oggFull)...), byte(len(packet)%oggFull))
-	w.body, w.samples = append(w.body, packet...), w.samples+samples
+	w.body = append(w.body, packet...)
+	w.samples = w.samples + samples
 }
 
 func (w *oggWriter) flush(flags byte) {
@@ -112,7 +116,10 @@ func (w *oggWriter) flush(flags byte) {
 	page = le.AppendUint32(le.AppendUint32(page, stream), w.pages)
 	page = slices.Concat(page, []byte{0, 0, 0, 0, byte(len(w.lengths))}, w.lengths, w.body)
 	le.PutUint32(page[checksumAt:], oggChecksum(page))
-	w.file, w.lengths, w.body, w.pages = append(w.file, page...), w.lengths[:0], w.body[:0], w.pages+1
+	w.file = append(w.file, page...)
+	w.lengths = w.lengths[:0]
+	w.body = w.body[:0]
+	w.pages = w.pages + 1
 }
 
 // oggChecksum computes the CRC-32 of an Ogg page. Ogg uses the MSB-first variant, which hash/crc32 does

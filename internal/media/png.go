@@ -44,7 +44,8 @@ func (p *parsedImage) parsePNG(c *cursor) error {
 		if err := errors.Join(c.err, p.countSegment()); err != nil {
 			return err
 		}
-		start, end := from+8, c.at-4
+		start := from + 8
+		end := c.at - 4
 		var err error
 		switch most, known := pngChunks[name]; {
 		case known && length <= most:
@@ -59,7 +60,8 @@ func (p *parsedImage) parsePNG(c *cursor) error {
 		case name == "eXIf" && p.orientation == 0:
 			p.orientation = readOrientation(readUpTo(c.in, start, end, bufferBytes))
 		case name == "iCCP" && profileTo == 0:
-			profileFrom, profileTo = start, min(end, start+maxProfileBytes)
+			profileFrom = start
+			profileTo = min(end, start+maxProfileBytes)
 			p.decoderBytes += packerBytes + perProfileByte*maxThumbnailProfileBytes + perPackedByte*(profileTo-profileFrom)
 		case name[0]&0x20 == 0: // An uppercase first letter marks a critical chunk.
 			err = errors.New("unsupported critical PNG chunk")
@@ -89,8 +91,11 @@ func (p *parsedImage) pngHeader(head []byte) error {
 		return err
 	}
 	const withPalette = 3
-	depth, colours, interlaced := head[24], head[25], head[28] != 0
-	switch p.decoderBytes = p.pixels(); {
+	depth := head[24]
+	colours := head[25]
+	interlaced := head[28] != 0
+	p.decoderBytes = p.pixels()
+	switch {
 	case depth == 16:
 		p.decoderBytes *= 8
 	case colours != withPalette:

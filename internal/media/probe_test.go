@@ -16,7 +16,8 @@ func TestProbe_ReadsSizeAndDuration(t *testing.T) {
 	} {
 		file := sample(t, name)
 		got := Probe(bytes.NewReader(file), int64(len(file)))
-		if got.Duration = got.Duration.Truncate(100 * time.Millisecond); got != want {
+		got.Duration = got.Duration.Truncate(100 * time.Millisecond)
+		if got != want {
 			t.Errorf("Probe(%s) = %v, want %v", name, got, want)
 		}
 	}

@@ -40,14 +40,20 @@ func (m *boxReader) trackID(track box) uint32 {
 func (m *boxReader) tableChunks(track box) iter.Seq[sampleChunk] {
 	return func(yield func(sampleChunk) bool) {
 		table := m.find(track, "mdia", "minf", "stbl")
-		stco, co64, stsc, stsz := &mp4.Stco{}, &mp4.Co64{}, &mp4.Stsc{}, &mp4.Stsz{}
+		stco := &mp4.Stco{}
+		co64 := &mp4.Co64{}
+		stsc := &mp4.Stsc{}
+		stsz := &mp4.Stsz{}
 		for _, dst := range []mp4.IBox{stco, co64, stsc, stsz} {
 			m.decode(m.find(table, dst.GetType().String()), dst)
 		}
 		if stsz.SampleCount > maxSamples || m.find(table, "stz2").name != "" {
 			m.refuse("a track has too many samples or an unsupported stz2 box")
 		}
-		offsets, runs, sizes, left := co64.ChunkOffset, stsc.Entries, stsz.EntrySize, stsz.SampleCount
+		offsets := co64.ChunkOffset
+		runs := stsc.Entries
+		sizes := stsz.EntrySize
+		left := stsz.SampleCount
 		for _, offset := range stco.ChunkOffset {
 			offsets = append(offsets, uint64(offset))
 		}
@@ -58,7 +64,9 @@ func (m *boxReader) tableChunks(track box) iter.Seq[sampleChunk] {
 			}
 			n := min(perChunk, left)
 			c := sampleChunk{m.clamp(offset), n, stsz.SampleSize, sizes[:min(int(n), len(sizes))]}
-			if left, sizes = left-n, sizes[len(c.sizes):]; m.err != nil || !yield(c) {
+			left = left - n
+			sizes = sizes[len(c.sizes):]
+			if m.err != nil || !yield(c) {
 				return
 			}
 		}
@@ -101,12 +109,14 @@ func (m *boxReader) eachFragmentChunk(defaults box, fragments iter.Seq[box], vis
 			base := at
 			for b := range m.named(track, "trun") {
 				var run trackRun
-				if m.decode(b, &run); run.CheckFlag(trunHasOffset) {
+				m.decode(b, &run)
+				if run.CheckFlag(trunHasOffset) {
 					at = base + int64(run.DataOffset)
 				}
 				c := sampleChunk{at: at, count: run.SampleCount, size: tfhd.DefaultSampleSize}
 				for _, entry := range run.Entries {
-					c.size, c.sizes = 0, append(c.sizes, entry.SampleSize)
+					c.size = 0
+					c.sizes = append(c.sizes, entry.SampleSize)
 				}
 				visit(tfhd.TrackID, c)
 				at += m.clamp(c.bytes())

@@ -16,7 +16,8 @@ type filterWeights struct {
 // several times slower (BenchmarkShrink).
 func scale(m *image.RGBA, size image.Point) *image.RGBA {
 	out := image.NewRGBA(image.Rectangle{Max: size})
-	columns, mixed := weightsFor(m.Rect.Dx(), size.X), make([]float32, 4*m.Rect.Dx())
+	columns := weightsFor(m.Rect.Dx(), size.X)
+	mixed := make([]float32, 4*m.Rect.Dx())
 	for y, rows := range weightsFor(m.Rect.Dy(), size.Y) {
 		mixRows(mixed, m, rows)
 		scaleRow(out.Pix[y*out.Stride:], mixed, columns)
@@ -29,13 +30,17 @@ func scale(m *image.RGBA, size image.Point) *image.RGBA {
 func weightsFor(from, to int) []filterWeights {
 	ratio := float64(from) / float64(to)
 	width := max(1, ratio) // The filter's radius is 2*width.
-	all, room := make([]filterWeights, to), make([]float32, 0, to*(int(4*width)+1))
+	all := make([]filterWeights, to)
+	room := make([]float32, 0, to*(int(4*width)+1))
 	for i := range all {
-		centre, begin, sum := (float64(i)+0.5)*ratio-0.5, len(room), float32(0)
+		centre := (float64(i)+0.5)*ratio - 0.5
+		begin := len(room)
+		sum := float32(0)
 		first := max(0, int(math.Floor(centre-2*width))+1)
 		for at := first; at < from && float64(at) < centre+2*width; at++ {
 			weight := catmullRom(math.Abs(float64(at)-centre) / width)
-			room, sum = append(room, weight), sum+weight
+			room = append(room, weight)
+			sum = sum + weight
 		}
 		all[i] = filterWeights{first, room[begin:]}
 		for j := range all[i].weights {
@@ -73,7 +78,10 @@ func scaleRow(out []byte, row []float32, columns []filterWeights) {
 		var r, g, b, a float32
 		for i, weight := range column.weights {
 			px := (*[4]float32)(row[4*(column.first+i):])
-			r, g, b, a = r+weight*px[0], g+weight*px[1], b+weight*px[2], a+weight*px[3]
+			r = r + weight*px[0]
+			g = g + weight*px[1]
+			b = b + weight*px[2]
+			a = a + weight*px[3]
 		}
 		alpha := rounded(a, math.MaxUint8) // The filter can overshoot, so clamp the premultiplied colors to alpha.
 		*(*[4]byte)(out[4*x:]) = [4]byte{rounded(r, alpha), rounded(g, alpha), rounded(b, alpha), alpha}

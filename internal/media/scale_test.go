@@ -19,7 +19,8 @@ func TestScale_MatchesXImage(t *testing.T) {
 			a := min(rng.IntN(512), 255)
 			px[0], px[1], px[2], px[3] = byte(rng.IntN(a+1)), byte(a*rng.IntN(2)), byte(a), byte(a)
 		}
-		got, want := scale(m, c[1]), image.NewRGBA(image.Rectangle{Max: c[1]})
+		got := scale(m, c[1])
+		want := image.NewRGBA(image.Rectangle{Max: c[1]})
 		draw.CatmullRom.Scale(want, want.Rect, m, m.Rect, draw.Src, nil)
 		for i, b := range got.Pix {
 			if d := int(b) - int(want.Pix[i]); d < -1 || d > 1 || b > got.Pix[i|3] {

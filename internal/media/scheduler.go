@@ -127,7 +127,8 @@ func (c *Cleaner) newLease(ctx context.Context, memory int64, costly bool) (*lea
 		return nil, err
 	}
 	runtime.LockOSThread()
-	t, claims := &lease{cleaner: c, endTurn: endTurn, large: memory > c.budget()-costlyBytes}, []claim{{c.memory, memory}, {c.cores, 1}}
+	t := &lease{cleaner: c, endTurn: endTurn, large: memory > c.budget()-costlyBytes}
+	claims := []claim{{c.memory, memory}, {c.cores, 1}}
 	if costly {
 		claims = append([]claim{{c.costly, 1}}, claims...)
 	} else if memory <= c.budget()/sparePart {

@@ -64,7 +64,9 @@ func TestScheduler_BusyDecoderBlocksNoOther(t *testing.T) {
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise.Pix) // It never fails.
 	slow, small := asPNG(t, noise), asPNG(t, image.NewGray(image.Rect(0, 0, 8, 8)))
 	synctest.Test(t, func(t *testing.T) {
-		c, walked, ended := &Cleaner{Cores: 1, workClock: sleepIsWork}, 66*time.Second, make(chan error)
+		c := &Cleaner{Cores: 1, workClock: sleepIsWork}
+		walked := 66 * time.Second
+		ended := make(chan error)
 		go func() {
 			_, err := c.Image(t.Context(), io.Discard, slowFile{bytes.NewReader(slow), time.Second}, int64(len(slow)))
 			ended <- err
@@ -95,7 +97,8 @@ func TestScheduler_PhotoBypassesImageHoldingAllMemory(t *testing.T) {
 func TestScheduler_SlowImageYieldsMemory(t *testing.T) {
 	photo := asJPEG(t, image.NewGray(image.Rect(0, 0, 1024, 768)))
 	synctest.Test(t, func(t *testing.T) {
-		c, ended := &Cleaner{MemoryBytes: 128 << 20, workClock: sleepIsWork}, make(chan error)
+		c := &Cleaner{MemoryBytes: 128 << 20, workClock: sleepIsWork}
+		ended := make(chan error)
 		hog, err := c.newLease(t.Context(), c.MemoryBytes, true)
 		must(t, err)
 		go func() {
@@ -118,7 +121,8 @@ func TestScheduler_SlowImageYieldsMemory(t *testing.T) {
 
 func TestScheduler_LargeImagesDoNotStarvePhotos(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, began := &Cleaner{MemoryBytes: 128 << 20, workClock: sleepIsWork}, time.Now()
+		c := &Cleaner{MemoryBytes: 128 << 20, workClock: sleepIsWork}
+		began := time.Now()
 		for range 10 {
 			hog, err := c.newLease(t.Context(), c.MemoryBytes, true)
 			must(t, err)
@@ -147,13 +151,15 @@ func TestScheduler_ChecksMultiPassDecoderWithinBuffer(t *testing.T) {
 		p := &parsedImage{passes: maxScans, still: &splicedFile{}, decode: func(r io.Reader) (image.Image, error) {
 			for {
 				n, err := r.Read(make([]byte, 4096))
-				if time.Sleep(time.Duration(n) * time.Second / 60); err != nil {
+				time.Sleep(time.Duration(n) * time.Second / 60)
+				if err != nil {
 					return nil, err
 				}
 			}
 		}}
 		p.still.keep(0, 60*maxScans)
-		in, began := &source{ctx: t.Context(), r: bytes.NewReader(make([]byte, 4096)), size: 4096, lease: turn}, time.Now()
+		in := &source{ctx: t.Context(), r: bytes.NewReader(make([]byte, 4096)), size: 4096, lease: turn}
+		began := time.Now()
 		if _, err := p.firstFrame(in); !errors.Is(in.classifyError(err), ErrTooManyPixels) || time.Since(began) > maxWork+time.Second {
 			t.Errorf("it ends with %v after %v", err, time.Since(began))
 		}
@@ -163,7 +169,8 @@ func TestScheduler_ChecksMultiPassDecoderWithinBuffer(t *testing.T) {
 // A WebP of 36 bytes takes seconds, and reads nothing meanwhile.
 func TestScheduler_CompensatesPhotosForUnsharedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, began := &Cleaner{Cores: 1, workClock: sleepIsWork}, time.Now()
+		c := &Cleaner{Cores: 1, workClock: sleepIsWork}
+		began := time.Now()
 		var heldUp atomic.Int64
 		for range 5 {
 			go func() {
@@ -180,10 +187,12 @@ func TestScheduler_CompensatesPhotosForUnsharedTime(t *testing.T) {
 			time.Sleep(slice)
 			must(t, photo.yield(t.Context()))
 		}
-		if photo.release(); time.Since(began) > 4*time.Second {
+		photo.release()
+		if time.Since(began) > 4*time.Second {
 			t.Errorf("a photo of one second has taken %v", time.Since(began))
 		}
-		if time.Sleep(maxWait); time.Duration(heldUp.Load()) != 3*time.Second {
+		time.Sleep(maxWait)
+		if time.Duration(heldUp.Load()) != 3*time.Second {
 			t.Errorf("their senders are charged %v, want the time that the photo has waited", time.Duration(heldUp.Load()))
 		}
 	})
@@ -193,8 +202,12 @@ func always() bool { return true }
 
 // For an image with a palette, this takes ten times as long as the decoding.
 func TestScheduler_ThumbnailYieldsAfterEachRow(t *testing.T) {
-	m, asked := image.NewGray(image.Rect(0, 0, 640, 640)), 0
-	shrink(m, m.Rect, SmallSide, func() bool { asked++; return asked < 100 })
+	m := image.NewGray(image.Rect(0, 0, 640, 640))
+	asked := 0
+	shrink(m, m.Rect, SmallSide, func() bool {
+		asked++
+		return asked < 100
+	})
 	if asked != 100 {
 		t.Errorf("it has asked %d times, want to end at the hundredth", asked)
 	}

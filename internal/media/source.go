@@ -36,7 +36,8 @@ type source struct {
 // checkpoint yields the core if the time slice has expired, and reports whether work can continue. If it
 // returns false, s.err is set.
 func (s *source) checkpoint() bool {
-	if s.err = cmp.Or(s.err, s.ctx.Err()); s.err == nil && s.lease != nil {
+	s.err = cmp.Or(s.err, s.ctx.Err())
+	if s.err == nil && s.lease != nil {
 		s.err = s.lease.yield(s.ctx)
 	}
 	return s.err == nil
@@ -101,7 +102,8 @@ func newCursor(in *source) *cursor {
 func (c *cursor) next(n int) []byte {
 	if c.err == nil {
 		var b []byte
-		if b, c.err = c.r.Peek(n); c.err == nil {
+		b, c.err = c.r.Peek(n)
+		if c.err == nil {
 			c.skip(int64(n))
 			return b
 		}
@@ -129,7 +131,8 @@ func (c *cursor) skip(n int64) {
 // They are valid until the next call.
 func (c *cursor) readThrough(b byte) (passed []byte, found bool) {
 	passed, err := c.r.ReadSlice(b)
-	if c.at += int64(len(passed)); err != bufio.ErrBufferFull {
+	c.at += int64(len(passed))
+	if err != bufio.ErrBufferFull {
 		c.err = err
 	}
 	return passed, err == nil

@@ -71,7 +71,8 @@ func lengthOf(samples, hertz int64) time.Duration {
 
 // mp3Frames returns an MP3 file's audio frames, without its leading and trailing tags.
 func mp3Frames(file []byte) Speech {
-	s, rest := Speech{Mime: "audio/mpeg", Extension: "mp3"}, file[id3Bytes(file):]
+	s := Speech{Mime: "audio/mpeg", Extension: "mp3"}
+	rest := file[id3Bytes(file):]
 	for n := mp3FrameBytes(rest); n > 0 && n <= int64(len(rest)); n = mp3FrameBytes(rest) {
 		samples := int64(576)
 		if rest[1]>>3&3 == 3 {

@@ -62,7 +62,8 @@ func TestSpeechOf_ReportsLengthAndStripsTags(t *testing.T) {
 func TestOggChecksum_MatchesReference(t *testing.T) {
 	page := slices.Clone(recorded(t, "opus")[:oggHeadBytes+1+opusHeadBytes])
 	want := uint32(page[22]) | uint32(page[23])<<8 | uint32(page[24])<<16 | uint32(page[25])<<24
-	if clear(page[22:26]); oggChecksum(page) != want {
+	clear(page[22:26])
+	if oggChecksum(page) != want {
 		t.Errorf("the checksum is %x, want %x", oggChecksum(page), want)
 	}
 }

@@ -9,7 +9,8 @@ import (
 // encodes the low-frequency DCT coefficients of the luminance, chroma and alpha channels. A test compares
 // it with the npm package thumbhash. See https://evanw.github.io/thumbhash/.
 func thumbHash(m *image.RGBA) []byte {
-	w, h := m.Rect.Dx(), m.Rect.Dy()
+	w := m.Rect.Dx()
+	h := m.Rect.Dy()
 	l, p, q, a := channels(m)
 	hasAlpha := !m.Opaque()
 	limit := 7.0
@@ -17,7 +18,8 @@ func thumbHash(m *image.RGBA) []byte {
 		limit = 5
 	}
 	long := float64(max(w, h))
-	lx, ly := max(1, round(limit*float64(w)/long)), max(1, round(limit*float64(h)/long))
+	lx := max(1, round(limit*float64(w)/long))
+	ly := max(1, round(limit*float64(h)/long))
 	all := []dctCoefficients{transform(l, w, h, max(3, lx), max(3, ly)), transform(p, w, h, 3, 3), transform(q, w, h, 3, 3)}
 	first := round(63*all[0].mean) | round(31.5+31.5*all[1].mean)<<6 | round(31.5+31.5*all[2].mean)<<12 | round(31*all[0].scale)<<18
 	second := round(63*all[1].scale)<<3 | round(63*all[2].scale)<<9
@@ -57,8 +59,13 @@ func channels(m *image.RGBA) (l, p, q, a []float64) {
 	for px := m.Pix; len(px) >= 4; px = px[4:] {
 		alpha := float64(px[3]) / 255
 		over := func(i int) float64 { return sum[i]/max(sum[3], 1)*(1-alpha) + float64(px[i])/255 }
-		r, g, b := over(0), over(1), over(2)
-		l, p, q, a = append(l, (r+g+b)/3), append(p, (r+g)/2-b), append(q, r-g), append(a, alpha)
+		r := over(0)
+		g := over(1)
+		b := over(2)
+		l = append(l, (r+g+b)/3)
+		p = append(p, (r+g)/2-b)
+		q = append(q, r-g)
+		a = append(a, alpha)
 	}
 	return l, p, q, a
 }
@@ -83,10 +90,12 @@ func transform(channel []float64, w, h, nx, ny int) (t dctCoefficients) {
 					f += channel[x+y*w] * across[x] * down
 				}
 			}
-			if f /= float64(w * h); cx == 0 && cy == 0 {
+			f /= float64(w * h)
+			if cx == 0 && cy == 0 {
 				t.mean = f
 			} else {
-				t.strengths, t.scale = append(t.strengths, f), max(t.scale, math.Abs(f))
+				t.strengths = append(t.strengths, f)
+				t.scale = max(t.scale, math.Abs(f))
 			}
 		}
 	}

@@ -37,7 +37,8 @@ func (p *parsedImage) thumbnails(first image.Image, in *source) (ImageInfo, []by
 	}
 	info.Blur = thumbHash(shrink(small, small.Rect, blurSide, goesOn))
 	format := p.colour.thumbnailFormat(in, medium.Opaque())
-	if info.ThumbnailType = format.mime; format.changesColors && p.pixels() <= manyPixels {
+	info.ThumbnailType = format.mime
+	if format.changesColors && p.pixels() <= manyPixels {
 		return info, nil, nil // The image itself is served instead.
 	}
 	var all []byte
@@ -113,7 +114,8 @@ func shrink(m image.Image, area image.Rectangle, side int, goesOn func() bool) *
 // average downscales an area of m by an integer factor, using a box filter. Pixels outside m are
 // transparent. It stops early if goesOn returns false.
 func average(m image.Image, area image.Rectangle, side int, goesOn func() bool) *image.RGBA {
-	width, height := area.Dx(), area.Dy()
+	width := area.Dx()
+	height := area.Dy()
 	factor, count := boxes(area.Size(), side)
 	out := image.NewRGBA(image.Rectangle{Max: count})
 	if factor == 1 {
@@ -130,10 +132,14 @@ func average(m image.Image, area image.Rectangle, side int, goesOn func() bool) 
 			var r, g, b, a uint32
 			for row := range rows {
 				for px := strip.Pix[row*strip.Stride+4*x*factor:][:4*columns]; len(px) >= 4; px = px[4:] {
-					r, g, b, a = r+uint32(px[0]), g+uint32(px[1]), b+uint32(px[2]), a+uint32(px[3])
+					r = r + uint32(px[0])
+					g = g + uint32(px[1])
+					b = b + uint32(px[2])
+					a = a + uint32(px[3])
 				}
 			}
-			n, px := uint32(rows*columns), out.Pix[y*out.Stride+4*x:][:4]
+			n := uint32(rows * columns)
+			px := out.Pix[y*out.Stride+4*x:][:4]
 			px[0], px[1], px[2], px[3] = byte((r+n/2)/n), byte((g+n/2)/n), byte((b+n/2)/n), byte((a+n/2)/n)
 		}
 	}
@@ -147,7 +153,8 @@ func oriented(m *image.RGBA, orientation int) *image.RGBA {
 	if orientation <= 1 {
 		return m
 	}
-	width, height := m.Rect.Dx(), m.Rect.Dy()
+	width := m.Rect.Dx()
+	height := m.Rect.Dy()
 	if swapsSides(orientation) {
 		width, height = height, width
 	}

@@ -137,7 +137,8 @@ func (p *mp4Parser) keep(b box) {
 func (p *mp4Parser) blankMetadataTracks() {
 	for _, track := range p.metadataTracks {
 		for c := range p.tableChunks(track) {
-			if p.samplesLeft -= max(1, int64(c.count)); p.samplesLeft < 0 {
+			p.samplesLeft -= max(1, int64(c.count))
+			if p.samplesLeft < 0 {
 				p.refuse("a metadata track has too many samples")
 			}
 			p.blankMedia(c.at, c.at+p.clamp(c.bytes()))
@@ -162,7 +163,8 @@ func (p *mp4Parser) blankMetadataTracks() {
 func (p *mp4Parser) blankMedia(from, to int64) {
 	to = min(to, p.mediaEnd(from))
 	p.blank(from, to)
-	if p.sampleBytes += to - from; p.sampleBytes > p.size {
+	p.sampleBytes += to - from
+	if p.sampleBytes > p.size {
 		p.refuse("samples overlap")
 	}
 }

@@ -102,7 +102,8 @@ func (w *webpParser) chunks(end int64, visit func(riffChunk) error) error {
 func (w *webpParser) chunk(k riffChunk) error {
 	switch length := k.to - k.from; {
 	case k.name == "VP8X" && w.segments == 1 && length == 10:
-		w.extended, w.flags = true, k.head[0]&(webpAnimated|webpHasAlpha)
+		w.extended = true
+		w.flags = k.head[0] & (webpAnimated | webpHasAlpha)
 		return w.setSize(uint24(k.head[4:])+1, uint24(k.head[7:])+1)
 	case !w.extended && k.name != "VP8 " && k.name != "VP8L":
 	case k.name == "ICCP" && w.flags&webpHasProfile == 0:
@@ -137,13 +138,16 @@ func (f *webpFrame) take(k riffChunk) error {
 	case k.name == "ALPH" && !f.alpha:
 		f.alpha = true
 	case k.name == "VP8 " && hasAt(k.head, 3, "\x9d\x01\x2a"):
-		f.width, f.height = int64(little.Uint16(k.head[6:])&0x3fff), int64(little.Uint16(k.head[8:])&0x3fff)
+		f.width = int64(little.Uint16(k.head[6:]) & 0x3fff)
+		f.height = int64(little.Uint16(k.head[8:]) & 0x3fff)
 		if f.width == 0 || f.height == 0 {
 			return errors.New("a frame has no pixels")
 		}
 	case k.name == "VP8L" && k.head[0] == 0x2f:
 		bits := int64(little.Uint32(k.head[1:]))
-		f.width, f.height, f.lossless = bits&0x3fff+1, bits>>14&0x3fff+1, true
+		f.width = bits&0x3fff + 1
+		f.height = bits>>14&0x3fff + 1
+		f.lossless = true
 	default:
 		return nil
 	}
@@ -216,7 +220,8 @@ func webpFile(body splicedFile) (file splicedFile) {
 }
 
 func webpHeader(flags byte, width, height int64) []byte {
-	w, h := width-1, height-1
+	w := width - 1
+	h := height - 1
 	return append(riffHeader("VP8X", 10), flags, 0, 0, 0, byte(w), byte(w>>8), byte(w>>16), byte(h), byte(h>>8), byte(h>>16))
 }
 

@@ -33,7 +33,8 @@ func (l *Log) Write(text []byte) (int, error) {
 		l.lines[last] = line{time, rest, l.lines[last].times + 1}
 		return len(text), nil
 	}
-	l.lines, l.bytes = append(l.lines, line{time, rest, 1}), l.bytes+len(rest)
+	l.lines = append(l.lines, line{time, rest, 1})
+	l.bytes = l.bytes + len(rest)
 	for len(l.lines) > maxLogLines || l.bytes > maxLogBytes {
 		l.bytes -= len(l.lines[0].rest)
 		l.lines[0], l.lines = line{}, l.lines[1:]

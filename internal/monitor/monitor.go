@@ -234,12 +234,14 @@ func (m *Monitor) sample(last bool) (due bool) {
 	m.snapshots++
 	for span, step := range spans {
 		if last || m.snapshots%int(step/every) == 0 {
-			m.history.Points[span], m.began[span] = appendBounded(m.history.Points[span], r.point(m.began[span]), maxPoints), r
+			m.history.Points[span] = appendBounded(m.history.Points[span], r.point(m.began[span]), maxPoints)
+			m.began[span] = r
 		}
 	}
 	m.latest, _ = r.since(m.recent[0]).stats()
 	m.recent = appendBounded(m.recent, r, recentSnapshots)
-	if due = m.snapshots%keepEvery == 0; due {
+	due = m.snapshots%keepEvery == 0
+	if due {
 		m.hour = appendBounded(m.hour, r, hourSnapshots)
 	}
 	return due

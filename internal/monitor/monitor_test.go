@@ -70,7 +70,8 @@ func TestReport_SlowPeriodRemainsOnlyInChart(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	s.run(2*time.Hour, .0015)
-	if r = s.report("hour"); r.Methods[0].P99Ms > 2 || len(s.history.Points["hour"]) != maxPoints || len(r.Chart.Marks) != 0 {
+	r = s.report("hour")
+	if r.Methods[0].P99Ms > 2 || len(s.history.Points["hour"]) != maxPoints || len(r.Chart.Marks) != 0 {
 		t.Errorf("two hours later: %v, %d points, marks %v", r.Methods, len(s.history.Points["hour"]), r.Chart.Marks)
 	}
 	if day := s.report("day").Chart; day.Points[0].Figures[SendMs] < 100 || len(day.Marks) != 1 {
@@ -79,7 +80,8 @@ func TestReport_SlowPeriodRemainsOnlyInChart(t *testing.T) {
 }
 
 func TestChart_SurvivesRestartAndCorruptFile(t *testing.T) {
-	path, stopped := filepath.Join(t.TempDir(), "figures"), make(chan struct{})
+	path := filepath.Join(t.TempDir(), "figures")
+	stopped := make(chan struct{})
 	close(stopped)
 	s := start(t, path, noon)
 	s.run(time.Minute, .001)
@@ -181,10 +183,12 @@ func TestNotices_FileProblemLastsOneHour(t *testing.T) {
 	if got := len(s.report("").Notices) - others; got != 4 {
 		t.Errorf("%d more notices, want 4", got)
 	}
-	if s.run(50*time.Minute, .0015); !strings.Contains(fmt.Sprint(s.report("").Notices), "A file is missing") {
+	s.run(50*time.Minute, .0015)
+	if !strings.Contains(fmt.Sprint(s.report("").Notices), "A file is missing") {
 		t.Error("after 50 minutes there is no notice")
 	}
-	if s.run(20*time.Minute, .0015); strings.Contains(fmt.Sprint(s.report("").Notices), "A file is missing") {
+	s.run(20*time.Minute, .0015)
+	if strings.Contains(fmt.Sprint(s.report("").Notices), "A file is missing") {
 		t.Error("after 70 minutes there is still a notice")
 	}
 }

@@ -70,7 +70,9 @@ func read(families []*dto.MetricFamily, at time.Time) snapshot {
 }
 
 func (snap snapshot) addCalls(m *dto.Metric) {
-	method, code, n := label(m, "method"), label(m, "code"), m.Counter.GetValue()
+	method := label(m, "method")
+	code := label(m, "code")
+	n := m.Counter.GetValue()
 	if n == 0 && m.Histogram.GetSampleCount() == 0 || !strings.Contains(method, ".") { // Names without a dot are pages, not methods.
 		return
 	}
@@ -98,7 +100,8 @@ func label(m *dto.Metric, name string) string {
 // since returns the difference between snap and an earlier snapshot. Gauges keep their current values.
 func (snap snapshot) since(before snapshot) snapshot {
 	d := read(nil, snap.at)
-	d.seconds, d.gauges = max(snap.at.Sub(before.at).Seconds(), time.Millisecond.Seconds()), snap.gauges
+	d.seconds = max(snap.at.Sub(before.at).Seconds(), time.Millisecond.Seconds())
+	d.gauges = snap.gauges
 	for name, n := range snap.counters {
 		d.counters[name] = n - before.counters[name]
 	}
@@ -113,7 +116,8 @@ func (snap snapshot) since(before snapshot) snapshot {
 }
 
 func histogramOf(h *dto.Histogram) histogram {
-	all, below := histogram{}, uint64(0)
+	all := histogram{}
+	below := uint64(0)
 	for _, b := range h.Bucket {
 		all[b.GetUpperBound()], below = float64(b.GetCumulativeCount()-below), b.GetCumulativeCount()
 	}
@@ -140,7 +144,8 @@ func (h histogram) quantileMs(q float64) float64 {
 	for _, upper := range slices.Sorted(maps.Keys(h)) {
 		switch n := h[upper]; {
 		case n == 0 || n < rank:
-			rank, lower = rank-n, upper
+			rank = rank - n
+			lower = upper
 		case math.IsInf(upper, 1):
 			return 1000 * lower
 		default:

@@ -55,7 +55,8 @@ func NewSecret() string {
 // WithDefaults returns c with the defaults for its kind.
 func (c Callback) WithDefaults() Callback {
 	if c.Kind == PreSend {
-		c.Timeout, c.OnFailure = cmp.Or(c.Timeout, defaultPreSendTimeout), cmp.Or(c.OnFailure, checkAccept)
+		c.Timeout = cmp.Or(c.Timeout, defaultPreSendTimeout)
+		c.OnFailure = cmp.Or(c.OnFailure, checkAccept)
 	}
 	c.Timeout = cmp.Or(c.Timeout, maxPostSendTimeout)
 	return c

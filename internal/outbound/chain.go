@@ -43,7 +43,9 @@ func dialUntrusted(t *http.Transport) func(ctx context.Context, network, address
 // verify validates a certificate chain like crypto/tls, but uses at most one intermediate per subject, so
 // that there is only one path to check.
 func verify(sent []*x509.Certificate, host string, roots *x509.CertPool) error {
-	between, named, now := x509.NewCertPool(), map[string]bool{}, time.Now()
+	between := x509.NewCertPool()
+	named := map[string]bool{}
+	now := time.Now()
 	for _, c := range sent[1:] {
 		if name := string(c.RawSubject); !named[name] && len(named) < maxIntermediates && now.Before(c.NotAfter) {
 			named[name] = true

@@ -39,7 +39,8 @@ func issue(t *testing.T, name string, by *testCert, address ...net.IP) *testCert
 }
 
 func TestVerify_TriesOneCertificatePath(t *testing.T) {
-	root, here := issue(t, "root", nil), net.IPv4(127, 0, 0, 1)
+	root := issue(t, "root", nil)
+	here := net.IPv4(127, 0, 0, 1)
 	between, decoy := issue(t, "between", root), issue(t, "between", nil)
 	for name, c := range map[string]struct {
 		chain   []*testCert

@@ -19,7 +19,8 @@ func exhaust(p *Pool, party limiter.Party) (n int) {
 }
 
 func TestPool_TransportHoldsConnectionUntilBodyIsClosed(t *testing.T) {
-	server, p := httptest.NewServer(http.NotFoundHandler()), NewPool(nil, "")
+	server := httptest.NewServer(http.NotFoundHandler())
+	p := NewPool(nil, "")
 	defer server.Close()
 	party := limiter.Party{Tenant: 1}
 	req, _ := http.NewRequest(http.MethodGet, server.URL, nil)

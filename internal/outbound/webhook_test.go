@@ -29,8 +29,14 @@ func TestWebhook_Validate(t *testing.T) {
 		{"https", good, ""},
 		{"two secrets", secrets(secret(firstKey) + "  " + secret(secondKey)), ""},
 		{"a public address", url("https://93.184.216.34/"), ""},
-		{"http that is wanted", with(func(w *Webhook) { w.URL, w.InsecureHTTP = "http://example.com", true }), ""},
-		{"a private address that is wanted", with(func(w *Webhook) { w.URL, w.InsecurePrivateAddresses = "https://[::1]:8443/", true }), ""},
+		{"http that is wanted", with(func(w *Webhook) {
+			w.URL = "http://example.com"
+			w.InsecureHTTP = true
+		}), ""},
+		{"a private address that is wanted", with(func(w *Webhook) {
+			w.URL = "https://[::1]:8443/"
+			w.InsecurePrivateAddresses = true
+		}), ""},
 
 		{"no URL", url(""), "url is missing"},
 		{"no secret", secrets(""), "secret contains 0 secrets"},

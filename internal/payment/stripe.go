@@ -202,7 +202,8 @@ func checkoutOf(s *stripe.CheckoutSession) *Checkout {
 		c.Status = Canceled
 	case s.Status != stripe.CheckoutSessionStatusComplete:
 	case s.Subscription != nil:
-		c.Status, c.Subscription = Paid, s.Subscription.ID
+		c.Status = Paid
+		c.Subscription = s.Subscription.ID
 	case s.PaymentIntent != nil:
 		c.Payment = s.PaymentIntent.ID
 		c.Currency, c.Amount = fromStripeAmount(s.PaymentIntent.Currency, s.PaymentIntent.Amount)

@@ -82,7 +82,9 @@ type greeting struct {
 // true, the phone is at a private place and the app should call Nearby.Hide instead.
 func (p *Phone) Move(f geo.Fix) (cell geo.Area, private bool) {
 	p.forgetAreas(f.At)
-	if p.fix, p.cell = f, 0; p.Private.Contains(f) {
+	p.fix = f
+	p.cell = 0
+	if p.Private.Contains(f) {
 		return 0, true
 	}
 	p.cell = p.stays.Report(f)
@@ -95,7 +97,8 @@ func (p *Phone) Discover(s Sighting, other Radio) error {
 	switch g := p.known(s); {
 	case s.Signal < MinSignal, p.silent():
 	case g == nil && len(p.greeted) < maxGreeted:
-		key, part := newKey(), meeting.PartOf(s.At)
+		key := newKey()
+		part := meeting.PartOf(s.At)
 		theirs, err := other.Exchange(binary.BigEndian.AppendUint32(key.PublicKey().Bytes(), uint32(part)))
 		if err != nil {
 			return err
@@ -122,7 +125,8 @@ func (p *Phone) Answer(s Sighting, written []byte) ([]byte, error) {
 	case s.Signal < MinSignal, p.silent(): // Use the same error, so as not to reveal a private place.
 		return nil, errors.New("the other phone is too far away")
 	case len(written) == helloBytes && len(p.greeted) < maxGreeted:
-		key, part := newKey(), meeting.Part(binary.BigEndian.Uint32(written[keyBytes:]))
+		key := newKey()
+		part := meeting.Part(binary.BigEndian.Uint32(written[keyBytes:]))
 		if own := meeting.PartOf(s.At); part != own && part != own-1 && part != own+1 {
 			return nil, errors.New("the phones' clocks differ by more than 6 hours")
 		}
@@ -192,7 +196,8 @@ func (p *Phone) keep(g *greeting) {
 		p.counted = map[meeting.Part]int{}
 	}
 	maps.DeleteFunc(p.counted, func(part meeting.Part, _ int) bool { return part+2 < g.part })
-	if g.done = true; p.counted[g.part] < meeting.MaxWords {
+	g.done = true
+	if p.counted[g.part] < meeting.MaxWords {
 		p.counted[g.part]++
 		p.kept[g.part] = append(p.kept[g.part], g.word)
 		p.rememberArea(g.part)

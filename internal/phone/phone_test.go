@@ -112,15 +112,20 @@ func TestPhone_SilentAtPrivatePlace(t *testing.T) {
 		{"without a fix", nil, true},
 	} {
 		for _, connects := range []bool{true, false} {
-			me, other := &Phone{Private: geo.PrivacyZones{north(-9000, 20), north(0, 20)}}, &Phone{}
+			me := &Phone{Private: geo.PrivacyZones{north(-9000, 20), north(0, 20)}}
+			other := &Phone{}
 			for i, f := range c.fixes {
 				if cell, private := me.Move(f); i == len(c.fixes)-1 && (private != c.private || private != (cell == 0)) {
 					t.Errorf("%s: it says %v, private: %v", c.name, cell, private)
 				}
 			}
-			a, b, said := other, me, 1
+			a := other
+			b := me
+			said := 1
 			if connects {
-				a, b, said = me, other, 0
+				a = me
+				b = other
+				said = 0
 			}
 			heard := sees(a, b, evening)
 			sees(a, b, evening.Add(MinContactTime))

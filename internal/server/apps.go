@@ -22,8 +22,11 @@ func (n *Node) appService() service {
 		},
 		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{"apps": s} },
 		Mount:     func(h *httpapi.Server) error { return s.Mount(h) },
-		Start:     func() error { s.Serve(n.Host); return nil },
-		Stop:      infallible(func() { s.Stop() }),
+		Start: func() error {
+			s.Serve(n.Host)
+			return nil
+		},
+		Stop: infallible(func() { s.Stop() }),
 	}
 }
 

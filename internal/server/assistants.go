@@ -30,7 +30,10 @@ func (n *Node) assistantService() service {
 		Mount: func(h *httpapi.Server) error {
 			return (&aiapi.API{Worker: n.assistants, Limiter: n.Tenants.Limiter(), Now: n.Host.Now, Log: n.Log}).Mount(h)
 		},
-		Start:    func() error { n.assistants.Serve(n.Host); return nil },
+		Start: func() error {
+			n.assistants.Serve(n.Host)
+			return nil
+		},
 		StepDown: func() { n.assistants.Yield() },
 		Stop:     infallible(func() { n.assistants.Stop() }),
 	}

@@ -56,7 +56,8 @@ func (n *Node) parseBackupName(name string) (string, error) {
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(n.BackupDir, dir)
 	}
-	switch name = filepath.Base(dir); {
+	name = filepath.Base(dir)
+	switch {
 	case filepath.Dir(dir) != n.BackupDir || dir == n.BackupDir:
 		return "", errBackupPathNotAllowed.With(n.backups.Destination())
 	case strings.ContainsFunc(name, unicode.IsControl) || len(name) > maxBackupNameBytes:
@@ -131,7 +132,8 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string,
 	defer folder.Close()                                 //nolint:errcheck // It was only locked.
 	_ = syscall.Flock(int(folder.Fd()), syscall.LOCK_SH) // Best effort: some file systems do not support locks.
 	// The random suffix prevents collisions between servers that share a directory and schedule.
-	began, temp := time.Now(), filepath.Join(n.BackupDir, b.Name+"."+rand.Text()+backup.UnfinishedSuffix)
+	began := time.Now()
+	temp := filepath.Join(n.BackupDir, b.Name+"."+rand.Text()+backup.UnfinishedSuffix)
 	defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
 	if err := n.requireBackupSpace(n.checkpointBytes(temp)); err != nil {
 		return "", copied, err
@@ -142,7 +144,10 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string,
 	if err := n.backUpKeys(temp); err != nil {
 		return "", copied, err
 	}
-	b.Damaged, b.LostFiles, b.FilesInS3, b.TookMs = n.damage() != nil, copied.Lost, copied.InS3, time.Since(began).Milliseconds()
+	b.Damaged = n.damage() != nil
+	b.LostFiles = copied.Lost
+	b.FilesInS3 = copied.InS3
+	b.TookMs = time.Since(began).Milliseconds()
 	if err := b.WriteManifest(temp); err != nil {
 		return "", copied, err
 	}
@@ -278,7 +283,8 @@ func (n *Node) copyObjects(ctx context.Context, dir string) (done httpapi.Backup
 		case err != nil:
 			return err
 		default:
-			done.Objects, done.Bytes = done.Objects+1, done.Bytes+bytes
+			done.Objects = done.Objects + 1
+			done.Bytes = done.Bytes + bytes
 		}
 		return nil
 	})

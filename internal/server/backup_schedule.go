@@ -48,7 +48,8 @@ func (n *Node) openBackups() (err error) {
 	if b.Repository, err = n.Config.Backups(); err != nil {
 		return err
 	}
-	n.BackupDir, b.started = b.Dir, time.Now()
+	n.BackupDir = b.Dir
+	b.started = time.Now()
 	b.listed.Store(new([]backup.Info))
 	b.schedule, err = n.Config.Backup.ParseSchedule()
 	return err
@@ -68,7 +69,8 @@ func (n *Node) runBackups() {
 			continue
 		}
 		if err := n.scheduledBackup(ctx); err != nil {
-			retryAt, retry = time.Now().Add(retry), min(2*retry, maxBackupRetry)
+			retryAt = time.Now().Add(retry)
+			retry = min(2*retry, maxBackupRetry)
 		} else {
 			retry = minBackupRetry
 		}
@@ -100,7 +102,8 @@ func (n *Node) backupOverdue() time.Duration { return max(0, n.Host.Now().Sub(n.
 
 // nextBackup returns when the next backup is due, which may be in the past.
 func (n *Node) nextBackup() time.Time {
-	last, schedule := n.lastBackup(), n.backups.schedule
+	last := n.lastBackup()
+	schedule := n.backups.schedule
 	switch {
 	case schedule == nil && last.IsZero():
 		return n.backups.started.Add(unscheduledInterval)

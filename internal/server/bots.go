@@ -20,8 +20,11 @@ func (n *Node) botService() service {
 			})
 			return err
 		},
-		Mount:    func(h *httpapi.Server) error { return n.Bots.Mount(h) },
-		Start:    func() error { n.Bots.Start(); return nil },
+		Mount: func(h *httpapi.Server) error { return n.Bots.Mount(h) },
+		Start: func() error {
+			n.Bots.Start()
+			return nil
+		},
 		StepDown: func() { n.Bots.StepDown() },
 		Stop:     infallible(func() { n.Bots.Stop() }), StopAt: stopRequests,
 	}

@@ -96,7 +96,8 @@ func (o Operator) removeCallback(operator string, req httpapi.CallbackRequest) (
 		if !slices.ContainsFunc(row.Settings, isOfCallback(req.ID)) {
 			return errCallbackNotFound
 		}
-		tenant, row.Settings = entity.Tenant(row.Number), slices.DeleteFunc(row.Settings, isOfCallback(req.ID))
+		tenant = entity.Tenant(row.Number)
+		row.Settings = slices.DeleteFunc(row.Settings, isOfCallback(req.ID))
 		return o.checkTenantRow(row)
 	})
 	if err == nil { // Retrying without an endpoint discards the backlog.

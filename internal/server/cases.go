@@ -28,8 +28,14 @@ func (n *Node) contentReviewService() service {
 		},
 		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{review.ConsumerName: s} },
 		LoadKeys:  func(t *tenancy.Tenant) error { return s.LoadKeys(t) },
-		Start:     func() error { s.Serve(n.Host); return nil },
-		Stop:      func(ctx context.Context) error { s.Stop(ctx); return nil },
+		Start: func() error {
+			s.Serve(n.Host)
+			return nil
+		},
+		Stop: func(ctx context.Context) error {
+			s.Stop(ctx)
+			return nil
+		},
 	}
 }
 
@@ -53,7 +59,8 @@ func (c *caseCollector) Collect(to chan<- prometheus.Metric) {
 }
 
 func (c *caseCollector) count(all []*tenancy.Tenant) map[[3]string]float64 {
-	rows, counts := c.DB.Snapshot(), map[[3]string]float64{}
+	rows := c.DB.Snapshot()
+	counts := map[[3]string]float64{}
 	defer rows.Close() //nolint:errcheck // A view that was only read has no error.
 	for _, t := range all {
 		if !c.Host.Owns(entity.TenantRef(t.Number)) {

@@ -58,7 +58,8 @@ func (d diagnosis) checkClaim(c claims.Claim) (all findings) {
 		all = append(all, doctor.Failed.Findingf("The tenant's policy overrides a key that this depends on.").WithFix("Restore "+setting+"."))
 	}
 	for i := range all {
-		if all[i].Check = c.ID; all[i].Status == doctor.Skipped { // What kith doctor treats as optional is promised here.
+		all[i].Check = c.ID
+		if all[i].Status == doctor.Skipped { // What kith doctor treats as optional is promised here.
 			all[i].Status = doctor.Failed
 		}
 	}
@@ -67,7 +68,8 @@ func (d diagnosis) checkClaim(c claims.Claim) (all findings) {
 
 // hasSetting reports whether one of a claim's settings is configured or turned on.
 func (d diagnosis) hasSetting(name string) bool {
-	settings, p := settingsOf(d.tenant), d.tenant.Policy
+	settings := settingsOf(d.tenant)
+	p := d.tenant.Policy
 	if key, ok := strings.CutPrefix(name, "policy."); ok {
 		return policy.KeyOf(key).Value(p) == true
 	}
@@ -91,7 +93,8 @@ func (d diagnosis) hasSetting(name string) bool {
 }
 
 func (d diagnosis) checkConfigClaim(id string) findings {
-	settings, atRest := settingsOf(d.tenant), d.atRest()
+	settings := settingsOf(d.tenant)
+	atRest := d.atRest()
 	switch id {
 	case "tls":
 		return d.checkTLS()

@@ -63,7 +63,8 @@ func (v monotonicVerifier) convert(lease auth.Lease) auth.Lease {
 // restoredAt returns when the store was created or last restored, in Unix seconds. If that is unknown, it
 // records and returns the current time, which at worst extends some waiting periods.
 func (n *Node) restoredAt() (at int64) {
-	path, incarnation := filepath.Join(n.Config.DataDir, datadir.RestoredFile), uint64(0)
+	path := filepath.Join(n.Config.DataDir, datadir.RestoredFile)
+	incarnation := uint64(0)
 	text, _ := keyfile.Read(path) // An unreadable file means the time is unknown.
 	if _, err := fmt.Sscan(string(text), &incarnation, &at); err == nil && incarnation == n.DB.Incarnation() {
 		return at

@@ -93,7 +93,9 @@ func (n *Node) recentLoad() cluster.Load {
 // hashOfSettings hashes the settings that must match on all nodes: those that affect commands or tokens,
 // the region, the S3 buckets, the backup schedule, and whether webhooks, scanners and push are configured.
 func hashOfSettings(cfg config.Config) string {
-	flat, hash, keys := config.Flat(config.Config{Assistants: cfg.Assistants}), sha256.New(), policy.Keys()
+	flat := config.Flat(config.Config{Assistants: cfg.Assistants})
+	hash := sha256.New()
+	keys := policy.Keys()
 	for _, key := range slices.Sorted(maps.Keys(flat)) {
 		if strings.HasPrefix(key, "assistants.") {
 			fmt.Fprintln(hash, key, flat[key])
@@ -172,11 +174,15 @@ func (n *Node) syncWithPeers() {
 			continue
 		}
 		requested := n.fileSync.requested.Load()
-		began, err := time.Now(), n.Host.CatchUp()
-		if wait = time.Second; err != nil {
+		began := time.Now()
+		err := n.Host.CatchUp()
+		wait = time.Second
+		if err != nil {
 			continue
 		}
-		if wait, err = cleanupInterval, errors.Join(n.Erasures.sendToPeers(), n.repairFiles(ctx, requested)); err != nil && ctx.Err() == nil {
+		wait = cleanupInterval
+		err = errors.Join(n.Erasures.sendToPeers(), n.repairFiles(ctx, requested))
+		if err != nil && ctx.Err() == nil {
 			wait = time.Minute
 			n.Log.Warn("file sync with peers failed; retrying in 1 minute", "error", err)
 		}
@@ -192,7 +198,8 @@ func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
 		hasAll()
 		return n.Files.DeleteStaleUploads(n.unfinishedUploads)
 	}
-	fetched, failed := int64(0), error(nil)
+	fetched := int64(0)
+	failed := error(nil)
 	err := feature.Objects(n.Host.Registry, n.DB, func(o feature.Object) error {
 		if o.Bytes == 0 {
 			return ctx.Err()

@@ -91,11 +91,14 @@ func (n *Node) settings() (all []console.Setting) {
 		profiles = append(profiles, "tenants."+name+".profile="+t.Profile)
 	}
 	plain, _ := config.Load(config.Flags{Set: profiles}, nil) // The profiles were already validated.
-	started, read, defaults := config.Flat(first), config.Flat(latest), config.Flat(plain)
+	started := config.Flat(first)
+	read := config.Flat(latest)
+	defaults := config.Flat(plain)
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(started)), maps.Keys(read))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
-		s, parts := console.Setting{Key: key, Value: started[key]}, strings.Split(key, ".")
+		s := console.Setting{Key: key, Value: started[key]}
+		parts := strings.Split(key, ".")
 		ofTenant := parts[0] == "tenants"
 		ofPolicy := ofTenant && parts[2] == "policy"
 		switch {

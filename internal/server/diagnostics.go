@@ -9,9 +9,15 @@ import (
 
 func (n *Node) diagnosticsService() service {
 	return service{
-		Open:  func() error { n.diagnostics = diagnostics.New(n.registry, n.Host, n.Log); return nil },
+		Open: func() error {
+			n.diagnostics = diagnostics.New(n.registry, n.Host, n.Log)
+			return nil
+		},
 		Mount: func(h *httpapi.Server) error { return h.Handle(n.diagnostics, "Diagnostics") },
 		Run:   func() { n.diagnostics.Run(n.Draining) },
-		Stop:  func(ctx context.Context) error { n.diagnostics.Flush(ctx); return nil },
+		Stop: func(ctx context.Context) error {
+			n.diagnostics.Flush(ctx)
+			return nil
+		},
 	}
 }

@@ -21,7 +21,8 @@ func (n *Node) mountDocs(h *httpapi.Server) error {
 	}
 	var latest atomic.Pointer[site]
 	serve := func(x *httpapi.Exchange) *httpapi.Problem {
-		s, version := latest.Load(), n.Tenants.Version()
+		s := latest.Load()
+		version := n.Tenants.Version()
 		if s == nil || s.version != version {
 			s = &site{version, n.docsHandler()}
 			latest.Store(s)

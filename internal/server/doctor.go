@@ -188,7 +188,8 @@ func (d diagnosis) checkKeys() findings {
 	protection := d.atRest().Protection
 	summary := doctor.OK.Findingf("%s", protectionSummaries[protection])
 	if protection == legal.KeyOnDisk {
-		summary.Status, summary.Fix = doctor.Warning, "Put the data directory on its own volume, or move the key. See /docs/encryption-at-rest."
+		summary.Status = doctor.Warning
+		summary.Fix = "Put the data directory on its own volume, or move the key. See /docs/encryption-at-rest."
 	}
 	return slices.Concat(findingsOf(severity, d.encryptionNotices()), findings{summary}, findingsOf(doctor.Warning, d.keyReminderNotices()))
 }

@@ -165,11 +165,13 @@ func (n *Node) probeHolders() (healthy bool) {
 		} else {
 			probe.available++
 		}
-		if probe.holders = append(probe.holders, h); h.IsFailing() {
+		probe.holders = append(probe.holders, h)
+		if h.IsFailing() {
 			n.Log.Warn("key holder is unavailable", "holder", name, "error", h.Error)
 		}
 	}
-	if probe.spare = probe.available - n.DB.Keys().Threshold(); probe.spare < 0 {
+	probe.spare = probe.available - n.DB.Keys().Threshold()
+	if probe.spare < 0 {
 		n.Log.Error("too few key holders are available; do not restart the server, and run kith encryption status", "missing", -probe.spare)
 	}
 	n.holders.atRest.Store(n.assessProtection())
@@ -182,7 +184,8 @@ func (n *Node) describeHolder(name string) httpapi.KeyHolder {
 	h := httpapi.KeyHolder{Name: name, OnDataDisk: n.isOnDataDisk(settings), Offline: settings.Offline}
 	switch {
 	case settings.File != "":
-		h.Type, h.Location = "file", settings.File
+		h.Type = "file"
+		h.Location = settings.File
 	case settings.Transit != "":
 		address, _ := url.Parse(settings.Transit) // It was validated.
 		h.Type, h.Location = "transit", address.Redacted()
@@ -195,7 +198,8 @@ func (n *Node) describeHolder(name string) httpapi.KeyHolder {
 // reloadHolders only warns about changed holders, because replacing them must be deliberate.
 func (n *Node) reloadHolders(cfg config.Config) {
 	due := n.DB.Keys() != nil && !reflect.DeepEqual(cfg.Encryption.Build(), n.holders.settings.Load().Build())
-	if n.holders.rewrapDue.Store(due); due {
+	n.holders.rewrapDue.Store(due)
+	if due {
 		n.Log.Warn("the changed key holders are not in effect; run kith encryption rewrap before you restart the server")
 	}
 }

@@ -96,7 +96,8 @@ func (n *Node) runRotations() {
 
 // finishRotation rewrites everything that uses an old data key, and then drops the old keys. It is idempotent.
 func (n *Node) finishRotation(ctx context.Context, keys *keyring.Keyring) error {
-	began, target := time.Now(), keys.Active().ID
+	began := time.Now()
+	target := keys.Active().ID
 	n.Log.Info("re-encrypting with a new data key", "key_id", target.String())
 	for name, store := range n.encryptedStores() {
 		if err := store.Reencrypt(ctx); err != nil {

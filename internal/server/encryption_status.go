@@ -74,7 +74,9 @@ func (n *Node) encryptionStatus() (httpapi.EncryptionStatus, error) {
 		status.Summary += " Move the previous key, " + n.Config.DefaultKeyFile() + ", off this disk."
 	}
 	if probe := n.holders.lastProbe.Load(); probe != nil {
-		status.Holders, status.Available, status.CheckedAt = probe.holders, probe.available, probe.at
+		status.Holders = probe.holders
+		status.Available = probe.available
+		status.CheckedAt = probe.at
 	}
 	ids := n.DB.Keys().IDs()
 	status.Rotating, status.KeyReminder = len(ids) > 1, n.keyConfig().KeyReminder()

@@ -165,7 +165,8 @@ type erasureWriteResult struct {
 func (l *erasureList) merge(lines []datadir.Erasure) erasureWriteResult {
 	done := make(chan erasureWriteResult, 1) // Buffered so that writeAll never blocks.
 	l.mu.Lock()
-	l.lines, l.waiting = append(l.lines, lines...), append(l.waiting, done)
+	l.lines = append(l.lines, lines...)
+	l.waiting = append(l.waiting, done)
 	if !l.writing {
 		l.writing = true
 		go l.writeAll() // Runs until no callers are waiting.
@@ -177,7 +178,8 @@ func (l *erasureList) merge(lines []datadir.Erasure) erasureWriteResult {
 func (l *erasureList) writeAll() {
 	for {
 		l.mu.Lock()
-		lines, waiting := l.lines, l.waiting
+		lines := l.lines
+		waiting := l.waiting
 		l.lines, l.waiting, l.writing = nil, nil, len(waiting) > 0
 		l.mu.Unlock()
 		if len(waiting) == 0 {
@@ -223,7 +225,8 @@ func (l *erasureList) syncBucket(people []datadir.Erasure, starting bool) []data
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), erasureSyncTimeout)
 	defer cancel()
-	if l.synced, l.syncErr = l.bucket.SyncErasures(ctx, people); l.syncErr != nil {
+	l.synced, l.syncErr = l.bucket.SyncErasures(ctx, people)
+	if l.syncErr != nil {
 		l.synced = people
 	}
 	return l.synced
@@ -268,7 +271,8 @@ func (n *Node) reapplyErasures() error {
 	if err := n.reapplyTenantDeletions(list.people); err != nil {
 		return err
 	}
-	store, begun := n.Erasures.store(), 0
+	store := n.Erasures.store()
+	begun := 0
 	for _, e := range list.people {
 		tenant, ok := e.StoredTenant()
 		if !ok {

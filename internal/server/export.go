@@ -61,7 +61,8 @@ func (n *Node) newArchive(who entity.Caller, language string, allowed func(v *en
 		var refused error
 		err := n.retryTransient(func() error {
 			if busy := n.Host.WithView(who, func(v *entity.View) {
-				if refused = allowed(v); refused == nil {
+				refused = allowed(v)
+				if refused == nil {
 					look(v)
 				}
 			}); busy != nil {

@@ -61,14 +61,16 @@ func (n *Node) openFiles() error {
 	}
 	uploads := filepath.Join(n.Config.FilesDir(), datadir.Uploads)
 	if n.borrowsFiles() {
-		store, uploads = readOnlyStore{store}, filepath.Join(n.Config.DataDir, datadir.Files, datadir.Uploads)
+		store = readOnlyStore{store}
+		uploads = filepath.Join(n.Config.DataDir, datadir.Files, datadir.Uploads)
 	}
 	if n.clusterFiles, err = n.Host.Files(store, filepath.Join(uploads, "incoming")); err != nil {
 		return fmt.Errorf("file storage: %w", err)
 	}
 	var storedBytes func(*tenancy.Tenant) uint64
 	if !n.Config.Files.S3.Set() {
-		store, storedBytes = n.clusterFiles, n.storedBytes
+		store = n.clusterFiles
+		storedBytes = n.storedBytes
 	}
 	n.Files, err = files.New(files.Deps{
 		Registry: registry, Store: store, Peers: n.clusterFiles, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(), UploadStallTimeout: n.Config.Files.UploadStallTimeout,
@@ -120,7 +122,10 @@ func (n *Node) requireBucket(registry *entity.Registry, store objects.Store) err
 	ctx, cancel := context.WithTimeout(context.Background(), bucketTimeout)
 	defer cancel()
 	empty := true
-	if unanswered := store.List(ctx, func(string, int64, time.Time) bool { empty = false; return false }) != nil; unanswered || !empty {
+	if unanswered := store.List(ctx, func(string, int64, time.Time) bool {
+		empty = false
+		return false
+	}) != nil; unanswered || !empty {
 		return nil
 	}
 	return fmt.Errorf("the bucket has no objects under its prefix, but users have uploaded files: correct files.s3. If the "+
@@ -136,7 +141,8 @@ func (n *Node) stored(registry *entity.Registry) (has, ever bool) {
 	for _, t := range tenants {
 		bytes, _ := feature.StoredBytes(registry, rows, t, &pol)
 		once, _ := feature.EverStored(registry, rows, t, &pol)
-		has, ever = has || bytes > 0, ever || once
+		has = has || bytes > 0
+		ever = ever || once
 	}
 	return has, ever
 }

@@ -50,7 +50,8 @@ func (n *Node) plaintextObjects() (objects, bytes uint64, err error) {
 	}
 	all, err := n.fileScans.plaintext()
 	for _, c := range all {
-		objects, bytes = objects+c.Files, bytes+c.Bytes
+		objects = objects + c.Files
+		bytes = bytes + c.Bytes
 	}
 	return objects, bytes, err
 }
@@ -58,7 +59,8 @@ func (n *Node) plaintextObjects() (objects, bytes uint64, err error) {
 func (n *Node) scanPlaintext(shard entity.Reader) (c fileCount, err error) {
 	err = feature.Objects(n.Host.Registry, shard, func(o feature.Object) error {
 		if o.IsPlaintext() && o.Replace != nil { // Skip the owner's row, because the blob index in another shard has the key.
-			c.Files, c.Bytes = c.Files+1, c.Bytes+o.Bytes
+			c.Files = c.Files + 1
+			c.Bytes = c.Bytes + o.Bytes
 		}
 		return n.checkRunning()
 	})

@@ -61,7 +61,8 @@ func (n *Node) renewCertificates() {
 
 // openClients creates the servers that clients connect to.
 func (n *Node) openClients() error {
-	registry, hub := n.registry, n.hub
+	registry := n.registry
+	hub := n.hub
 	n.Verifier = auth.NewVerifier(func(name string) *auth.Tenant { return tokensOf(n.Tenants.Named(name)) }, n.Host.Now)
 	n.Verifier.Latest, n.Verifier.OnPersonalID = n.Host.MaxNow, n.personalIDs
 	// Cache verified tokens, which clients reuse across HTTP requests and WebSocket connections.

@@ -74,7 +74,8 @@ func releaseIdleMemory(stop <-chan struct{}) {
 			return
 		case <-tick.C:
 		}
-		if metrics.Read(allocs); c.observe(allocs[0].Value.Uint64()) {
+		metrics.Read(allocs)
+		if c.observe(allocs[0].Value.Uint64()) {
 			debug.FreeOSMemory()
 		}
 	}

@@ -21,8 +21,11 @@ func (n *Node) meteringService() service {
 			})
 			return nil
 		},
-		Run:  func() { n.metering.Run(n.Draining) },
-		Stop: func(ctx context.Context) error { n.metering.Stop(ctx); return nil },
+		Run: func() { n.metering.Run(n.Draining) },
+		Stop: func(ctx context.Context) error {
+			n.metering.Stop(ctx)
+			return nil
+		},
 	}
 }
 

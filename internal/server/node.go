@@ -224,7 +224,10 @@ func (n *Node) tracingService() service {
 			n.tracer, err = tracing.New(n.Config.Tracing, "kith", n.Host.Name(), n.Log)
 			return err
 		},
-		Stop: func(ctx context.Context) error { n.tracer.Stop(ctx); return nil }, StopAt: stopOperator,
+		Stop: func(ctx context.Context) error {
+			n.tracer.Stop(ctx)
+			return nil
+		}, StopAt: stopOperator,
 	}
 }
 
@@ -237,7 +240,8 @@ func (n *Node) openErasures() error {
 
 // openHost starts the entity host with its timers paused.
 func (n *Node) openHost(clockRight bool) error {
-	registry, hub := n.registry, n.hub
+	registry := n.registry
+	hub := n.hub
 	tenants, settings, err := n.configuredPolicies()
 	if err != nil {
 		return err

@@ -81,7 +81,8 @@ func (o Operator) Keys(operator string, req httpapi.KeysRequest) (all httpapi.Ke
 	if err != nil {
 		return all, err
 	}
-	keys, server := entity.TenantRef(t.Number), entity.Caller{Tenant: t.Number}
+	keys := entity.TenantRef(t.Number)
+	server := entity.Caller{Tenant: t.Number}
 	if req.Create != "" {
 		var key *pb.ServerKey
 		if key, err = o.describeKey(req); err == nil {

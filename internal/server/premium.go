@@ -19,7 +19,10 @@ func (n *Node) premiumService() service {
 		},
 		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{"premium": n.premium} },
 		Mount:     func(h *httpapi.Server) error { return n.premium.Mount(h) },
-		Start:     func() error { n.premium.Serve(n.Host); return nil },
-		Stop:      infallible(func() { n.premium.Stop() }),
+		Start: func() error {
+			n.premium.Serve(n.Host)
+			return nil
+		},
+		Stop: infallible(func() { n.premium.Stop() }),
 	}
 }

@@ -59,7 +59,10 @@ func newPurger(cfg config.Config, db *storage.DB, beside func(context.Context, b
 	text, _ := keyfile.Read(p.path) // An unreadable file resets the schedule.
 	var incarnation uint64
 	if _, err := fmt.Sscan(string(text), &incarnation, &p.began, &p.took, &p.erased, &p.deletions); err != nil || incarnation != db.Incarnation() {
-		p.began, p.took, p.erased, p.deletions = p.now().Unix(), 0, 0, 0
+		p.began = p.now().Unix()
+		p.took = 0
+		p.erased = 0
+		p.deletions = 0
 		p.store()
 	}
 	return p
@@ -120,7 +123,8 @@ func (p *purger) run(stop <-chan struct{}, deletions func() *host.Deletions) {
 		case <-time.After(wait):
 		}
 		p.noteDeletions(deletions().Version)
-		if wait = time.Second; p.now().Before(p.due()) && !(p.db.Low() && p.dueOnLowDisk()) {
+		wait = time.Second
+		if p.now().Before(p.due()) && !(p.db.Low() && p.dueOnLowDisk()) {
 			continue
 		}
 		if rest, err := p.purge(ctx); err != nil && ctx.Err() == nil {
@@ -134,11 +138,13 @@ func (p *purger) run(stop <-chan struct{}, deletions func() *host.Deletions) {
 func (p *purger) due() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	began, now := time.Unix(p.began, 0), p.now()
+	began := time.Unix(p.began, 0)
+	now := p.now()
 	if began.After(now) {
 		return now // The clock was wrong, so the last purge may have been long ago.
 	}
-	due, erased := began.Add(p.every), p.erased
+	due := began.Add(p.every)
+	erased := p.erased
 	if p.uncovered(p.first) { // Later erasures must not postpone the purge.
 		erased = min(erased, p.first)
 	}
@@ -161,7 +167,8 @@ func (p *purger) dueOnLowDisk() bool {
 // only the store. Index time is mostly spent waiting, and counting it would let a user who floods the
 // index postpone purges.
 func (p *purger) purge(ctx context.Context) (rest time.Duration, err error) {
-	began, since := p.now(), monotonicNow()
+	began := p.now()
+	since := monotonicNow()
 	err = p.db.Purge(ctx)
 	took := monotonicNow().Sub(since)
 	if err != nil {
@@ -173,7 +180,8 @@ func (p *purger) purge(ctx context.Context) (rest time.Duration, err error) {
 	p.log.Info("purged deleted data", "took", took.Round(time.Millisecond))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.began, p.took = began.Unix(), took
+	p.began = began.Unix()
+	p.took = took
 	p.store()
 	return 0, nil
 }

@@ -50,7 +50,9 @@ func TestPurger_LaterErasuresDoNotDelayPurge(t *testing.T) {
 
 func TestPurger_IndexWaitDoesNotDelayPurge(t *testing.T) {
 	n, _, _ := reloadableNode(t, "")
-	began, worked, behind := time.Now(), time.Duration(0), errors.New("the index is behind")
+	began := time.Now()
+	worked := time.Duration(0)
+	behind := errors.New("the index is behind")
 	p := &purger{db: n.DB, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: n.Log, now: time.Now, beside: func(context.Context, bool) error {
 		worked = time.Since(began)
 		for time.Since(began) < worked+time.Millisecond {

@@ -23,9 +23,15 @@ func (n *Node) pushService() service {
 		},
 		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{push.ConsumerName: n.push} },
 		LoadKeys:  func(t *tenancy.Tenant) error { return n.push.LoadKeys(t) },
-		Start:     func() error { n.push.Serve(localSubmitter{n.Host}); return nil },
-		StepDown:  func() { n.push.Yield() },
-		Stop:      func(ctx context.Context) error { n.push.Stop(ctx); return nil },
+		Start: func() error {
+			n.push.Serve(localSubmitter{n.Host})
+			return nil
+		},
+		StepDown: func() { n.push.Yield() },
+		Stop: func(ctx context.Context) error {
+			n.push.Stop(ctx)
+			return nil
+		},
 	}
 }
 

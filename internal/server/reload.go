@@ -145,7 +145,8 @@ func (n *Node) awaitKeys(cfg config.Config) (changing map[string]bool) {
 				changing[tenant] = true
 			}
 		}
-		if n.keyFiles = now; len(changing) == 0 {
+		n.keyFiles = now
+		if len(changing) == 0 {
 			break
 		}
 		n.pause(keySettleTime)
@@ -155,8 +156,11 @@ func (n *Node) awaitKeys(cfg config.Config) (changing map[string]bool) {
 
 // reloadTenants applies the configured tenants' keys, webhooks and sign-in settings in one atomic step.
 func (n *Node) reloadTenants(cfg config.Config) {
-	changing, before := n.awaitKeys(cfg), n.Tenants.Configured()
-	all, secrets, geoIPs := n.copyConfigured(), auth.SecretOwners{}, geoIPCache{}
+	changing := n.awaitKeys(cfg)
+	before := n.Tenants.Configured()
+	all := n.copyConfigured()
+	secrets := auth.SecretOwners{}
+	geoIPs := geoIPCache{}
 	for _, t := range all {
 		_ = secrets.Claim(t.Name, tokensOf(t).Keys) // The current keys have already been checked.
 	}
@@ -170,9 +174,12 @@ func (n *Node) reloadTenants(cfg config.Config) {
 		}
 		n.reloadSettings(t, cfg.Tenants[t.Name], geoIPs)
 	}
-	revoked, same := n.publishTenants(all, nil), 0
+	revoked := n.publishTenants(all, nil)
+	same := 0
 	for i, t := range all {
-		was, is, gone := settingsOf(before[i]), settingsOf(t), revoked[t.Number]
+		was := settingsOf(before[i])
+		is := settingsOf(t)
+		gone := revoked[t.Number]
 		if added := len(is.tokens.Keys) - len(was.tokens.Keys) + gone; added+gone > 0 {
 			n.Log.Info("tenant keys changed; closing connections that used removed keys", "tenant", t.Name,
 				"keys", len(is.tokens.Keys), "new", added, "gone", gone)
@@ -198,7 +205,8 @@ func (n *Node) reloadSettings(t *tenancy.Tenant, read config.Tenant, geoIPs geoI
 	s := settingsOf(t)
 	next := *s.Tenant
 	if read.Webhook.Check == s.Webhook.Check {
-		next.Webhook, next.Processors = read.Webhook, read.Processors
+		next.Webhook = read.Webhook
+		next.Processors = read.Processors
 	}
 	geoIP, err := geoIPs.read(read.SignIn)
 	if err == nil {
@@ -277,7 +285,8 @@ func reloadable(old, new config.Config, key []string) bool {
 	default:
 		return slices.Equal(key, []string{"log", "level"})
 	}
-	was, is := old.Tenants[key[1]], new.Tenants[key[1]]
+	was := old.Tenants[key[1]]
+	is := new.Tenants[key[1]]
 	switch key[2] {
 	case "keys", "audience", "sign_in", "processors":
 		return true

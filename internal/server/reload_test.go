@@ -113,7 +113,8 @@ func reloadableNode(t *testing.T, text string) (n *Node, log *logBuffer, file st
 // A stolen key is taken out of its file: nobody comes in by it, at neither transport and
 // with no token that is remembered, and who is in by it is out.
 func TestReload_DropsRemovedKey(t *testing.T) {
-	keys, jwks := newIssuer(t, "kept", "stolen", "new"), filepath.Join(t.TempDir(), "jwks.json")
+	keys := newIssuer(t, "kept", "stolen", "new")
+	jwks := filepath.Join(t.TempDir(), "jwks.json")
 	keys.publish(t, jwks, "kept", "stolen")
 	const tenant = "[tenants.acme]\nprofile = \"bench\"\n[tenants.acme.keys]\njwks = %q\n"
 	n, log, file := reloadableNode(t, fmt.Sprintf(tenant, jwks))
@@ -253,7 +254,8 @@ profile = "bench"
 // Somebody is still writing the configuration: what there is of it is valid, and names no
 // keys. The server's own key would lock out everybody.
 func TestReload_PartialConfigKeepsKeys(t *testing.T) {
-	keys, jwks := newIssuer(t, "old", "new"), filepath.Join(t.TempDir(), "jwks.json")
+	keys := newIssuer(t, "old", "new")
+	jwks := filepath.Join(t.TempDir(), "jwks.json")
 	keys.publish(t, jwks, "old")
 	const half = "[tenants.acme]\nprofile = \"bench\"\n"
 	n, log, file := reloadableNode(t, fmt.Sprintf("%s[tenants.acme.keys]\njwks = %q\n", half, jwks))

@@ -24,8 +24,14 @@ func (n *Node) mailerService() service {
 	mailer := signin.NewMailer(n.Log)
 	return service{
 		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{signin.MailerName: mailer} },
-		Start:     func() error { mailer.Serve(n.SignIn, localSubmitter{n.Host}); return nil },
-		Stop:      func(ctx context.Context) error { mailer.Stop(ctx); return nil },
+		Start: func() error {
+			mailer.Serve(n.SignIn, localSubmitter{n.Host})
+			return nil
+		},
+		Stop: func(ctx context.Context) error {
+			mailer.Stop(ctx)
+			return nil
+		},
 	}
 }
 

@@ -23,7 +23,8 @@ func (n *Node) mountPublicPages(h *httpapi.Server) error {
 // sitesAt returns the active tenants whose public URL has the given host, with configured tenants first.
 // If no tenant has that host, all are candidates, and the tribe id determines the tenant.
 func (n *Node) sitesAt(host string) (sites []publicpages.Site) {
-	all, host := n.Tenants.All(), strings.ToLower(host)
+	all := n.Tenants.All()
+	host = strings.ToLower(host)
 	shared, err := url.Parse(n.PublicURL(""))
 	atServer := err == nil && strings.EqualFold(shared.Hostname(), host)
 	matches := func(t *tenancy.Tenant) bool { return t.Host == host || t.Host == "" && atServer }

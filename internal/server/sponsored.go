@@ -17,7 +17,10 @@ func (n *Node) sponsoredService() service {
 		},
 		Mount: func(h *httpapi.Server) error { return h.Handle(n.sponsored, "Sponsored") },
 		Run:   func() { n.sponsored.Run(n.Draining) },
-		Stop:  func(ctx context.Context) error { n.sponsored.Flush(ctx); return nil },
+		Stop: func(ctx context.Context) error {
+			n.sponsored.Flush(ctx)
+			return nil
+		},
 	}
 }
 

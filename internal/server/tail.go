@@ -15,7 +15,8 @@ func (o Operator) Tail(by string, req httpapi.TailRequest) (httpapi.TailResult, 
 	all := httpapi.TailResult{After: httpapi.TailCursor{}, Events: []httpapi.TailEvent{}}
 	for _, s := range sets {
 		all.After[s.Set], all.Events = s.After, append(all.Events, s.Events...)
-		all.Missed, all.Tenants = all.Missed || s.Missed, s.Tenants
+		all.Missed = all.Missed || s.Missed
+		all.Tenants = s.Tenants
 	}
 	return all, err
 }
@@ -36,7 +37,9 @@ type leaderTailRequest struct {
 }
 
 func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result setTail, err error) {
-	by, req, set := asked.By, asked.Request, h.Owned().First
+	by := asked.By
+	req := asked.Request
+	set := h.Owned().First
 	names := map[entity.Tenant]string{}
 	for _, t := range n.Tenants.All() {
 		if req.Tenant == "" || req.Tenant == t.Name {
@@ -55,10 +58,12 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result setTa
 		return result, err
 	}
 	result = setTail{Set: set, After: t.Commit, Missed: t.Missed, Tenants: len(names)}
-	size, maxBytes := 0, httpapi.MaxAdminBytes/2/len(n.Host.Sets())
+	size := 0
+	maxBytes := httpapi.MaxAdminBytes / 2 / len(n.Host.Sets())
 	for _, e := range t.Events {
 		shown, err := eventJSON(e, q.Audit != nil)
-		if size += len(shown); err != nil || size > maxBytes {
+		size += len(shown)
+		if err != nil || size > maxBytes {
 			result.Missed = true
 			break
 		}

@@ -88,11 +88,14 @@ func (n *Node) buildStoredTenant(s *StoredTenant, removed []entity.Tenant) (*ten
 		return nil, err
 	}
 	t := &tenancy.Tenant{Name: s.Name, Number: s.Number, Policy: &settings.Policy, Stored: true, Suspended: s.Suspended, Settings: &tenantSettings{Tenant: settings}}
-	t.Org, t.App, t.ClientID = s.Org, s.App, s.ClientID
+	t.Org = s.Org
+	t.App = s.App
+	t.ClientID = s.ClientID
 	if s.Owner != "" {
 		t.Developer = entity.UserNumber(0, s.Owner)
 	}
-	key, keys := s.SigningKey, slices.Clone(s.Keys)
+	key := s.SigningKey
+	keys := slices.Clone(s.Keys)
 	// A token without a key id can match only one key per algorithm, and the tenant's own has priority.
 	if !slices.ContainsFunc(keys, func(k auth.Key) bool { return k.ID == "" && k.Algorithm == auth.EdDSA }) {
 		keys = append(keys, auth.OwnKey(key))
@@ -111,7 +114,8 @@ func (n *Node) publishTenants(changed []*tenancy.Tenant, removed []entity.Tenant
 // replaceTenants updates a registry, and then revokes the token keys that are no longer valid. It returns
 // the number of revoked keys by tenant.
 func replaceTenants(r *tenancy.Registry, changed []*tenancy.Tenant, removed []entity.Tenant, tokens func(*tenancy.Tenant) *auth.Tenant) (revoked map[entity.Tenant]int) {
-	before, revoked := map[entity.Tenant]*auth.Tenant{}, map[entity.Tenant]int{}
+	before := map[entity.Tenant]*auth.Tenant{}
+	revoked = map[entity.Tenant]int{}
 	for _, t := range changed {
 		before[t.Number] = tokens(r.Get(t.Number))
 	}
@@ -143,7 +147,8 @@ func (n *Node) setKeys(t *tenancy.Tenant, audience string, keys []auth.Key, own 
 	tokens, err := auth.NewTenant(auth.Tenant{Name: t.Name, Number: t.Number, Audience: audience, Keys: keys, Policy: t.Policy, Suspended: t.Suspended},
 		tokensOf(n.Tenants.Get(t.Number)))
 	if s := settingsOf(t); err == nil {
-		s.tokens, s.key = tokens, own
+		s.tokens = tokens
+		s.key = own
 	}
 	return err
 }
@@ -163,7 +168,8 @@ func (n *Node) setSignIn(t *tenancy.Tenant, geoIP signin.GeoIP) {
 func (n *Node) configuredPolicies() (policies map[string]*policy.Policy, settings func(name string) any, err error) {
 	n.tenantsMu.Lock()
 	defer n.tenantsMu.Unlock()
-	policies, loaded := map[string]*policy.Policy{}, map[string]*config.Tenant{}
+	policies = map[string]*policy.Policy{}
+	loaded := map[string]*config.Tenant{}
 	for name := range n.Config.Tenants {
 		if loaded[name], err = n.policies.Load(n.Config, name); err != nil {
 			return nil, nil, err
@@ -189,7 +195,9 @@ func (n *Node) openConfiguredTenants() error {
 	if err := n.deriveKeys(); err != nil {
 		return err
 	}
-	all, secrets, geoIPs := n.copyConfigured(), auth.SecretOwners{}, geoIPCache{}
+	all := n.copyConfigured()
+	secrets := auth.SecretOwners{}
+	geoIPs := geoIPCache{}
 	for _, t := range all {
 		if err := n.readKeys(t, n.Config, secrets); err != nil {
 			return fmt.Errorf("load the keys of tenant %s: %w", t.Name, err)

@@ -51,7 +51,8 @@ func (o Operator) listTenants(_ string, req httpapi.TenantsRequest) (httpapi.Ten
 	}
 	page := httpapi.Tenants{Tenants: []httpapi.Tenant{}, Total: int(rows.Total) + len(o.Config.Tenants), Plans: slices.Sorted(maps.Keys(o.Config.Plans))}
 	for _, row := range rows.Tenants {
-		if page.Tenants = append(page.Tenants, o.describeTenant(row)); rows.More {
+		page.Tenants = append(page.Tenants, o.describeTenant(row))
+		if rows.More {
 			page.Next = row.Name
 		}
 	}

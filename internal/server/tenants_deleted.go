@@ -29,11 +29,13 @@ func (n *Node) cleanUpDeletedTenants() {
 	for due := time.Now(); n.checkRunning() == nil; n.sleep(deletionPoll) {
 		deleted := n.Host.Deletions()
 		changed := deleted.Version != version
-		if version = deleted.Version; version == 0 || !changed && time.Now().Before(due) {
+		version = deleted.Version
+		if version == 0 || !changed && time.Now().Before(due) {
 			continue
 		}
 		err := errors.Join(n.listDeletedTenants(), n.Files.DeleteTenants(deleted.Finished))
-		if due = time.Now().Add(cleanupInterval); changed || err != nil {
+		due = time.Now().Add(cleanupInterval)
+		if changed || err != nil {
 			due = time.Now().Add(deletionRetry)
 		}
 		if err != nil && n.checkRunning() == nil {
@@ -45,7 +47,8 @@ func (n *Node) cleanUpDeletedTenants() {
 // listDeletedTenants adds the deleted tenants to this node's erasure list. A tenant is listed only after its
 // deletion is committed: the entry of a failed command would delete a live tenant at the next start.
 func (n *Node) listDeletedTenants() error {
-	list, store := n.Erasures.merge(nil), n.Erasures.store()
+	list := n.Erasures.merge(nil)
+	store := n.Erasures.store()
 	listed := map[entity.Tenant]bool{}
 	for _, e := range list.people {
 		if t, ok := e.DeletedTenant(); ok && e.AppliesTo(store) {

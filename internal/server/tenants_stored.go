@@ -47,7 +47,8 @@ func (n *Node) loadStoredTenants(starting bool) error {
 	changed := make([]StoredTenant, 0, len(rows)) // The elements are kilobytes long, so avoid growing the slice.
 	var removed []entity.Tenant
 	for _, row := range rows {
-		if n.registryState.problems.Delete(row.Number); !tenants.Exists(row) {
+		n.registryState.problems.Delete(row.Number)
+		if !tenants.Exists(row) {
 			removed = append(removed, entity.Tenant(row.Number))
 		} else if t, err := n.decodeTenant(row); err != nil {
 			n.Log.Error("stored tenant is not served", "tenant", row.Name, "error", err)
@@ -144,11 +145,14 @@ func (n *Node) decodeTenant(row *pb.StoredTenant) (StoredTenant, error) {
 	if err != nil {
 		return StoredTenant{}, err
 	}
-	values, lost := map[string]string{"profile": row.Profile}, []string(nil)
+	values := map[string]string{"profile": row.Profile}
+	lost := []string(nil)
 	for _, s := range row.Settings {
-		if values[s.Key] = s.Value; len(s.Sealed) > 0 {
+		values[s.Key] = s.Value
+		if len(s.Sealed) > 0 {
 			plain, err := k.settingsCipher().Open(nil, nil, s.Sealed, []byte(s.Key))
-			if values[s.Key] = string(plain); err != nil {
+			values[s.Key] = string(plain)
+			if err != nil {
 				lost = append(lost, s.Key)
 			}
 		}

@@ -56,7 +56,8 @@ func wantPost(t *testing.T, n *Node, token, method, body string, status int, par
 	req, err := http.NewRequest(http.MethodPost, n.HTTPURL()+"/v1/"+method, strings.NewReader(body))
 	must(t, err)
 	req.Close = true
-	if req.Header.Set("Content-Type", "application/json"); token != "" {
+	req.Header.Set("Content-Type", "application/json")
+	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	resp, err := http.DefaultClient.Do(req)
@@ -222,7 +223,10 @@ func TestTenants_IdleCost(t *testing.T) {
 	var base usage
 	check := func(t *testing.T, n *Node, maxSeries int) {
 		u := usageOf(t, n)
-		heap, goroutines, descriptors, series := (u.heap-base.heap)/count, u.goroutines-base.goroutines, u.descriptors-base.descriptors, u.series-base.series
+		heap := (u.heap - base.heap) / count
+		goroutines := u.goroutines - base.goroutines
+		descriptors := u.descriptors - base.descriptors
+		series := u.series - base.series
 		t.Logf("%d tenants: %d bytes each; in total %d goroutines, %d descriptors, %d series, %v of CPU", count, heap, goroutines, descriptors, series, u.cpu-base.cpu)
 		if noise := count / 4; heap > 20<<10 || goroutines > noise || descriptors > noise || series > maxSeries {
 			t.Error("idle tenants cost too much")
@@ -239,9 +243,11 @@ func TestTenants_IdleCost(t *testing.T) {
 		}
 		must(t, n.UpdateStoredTenants(all, nil))
 		check(t, n, 50)
-		before, began := n.Tenants.Named("t99"), time.Now()
+		before := n.Tenants.Named("t99")
+		began := time.Now()
 		must(t, n.UpdateStoredTenants([]StoredTenant{newStoredTenant("last", count)}, nil))
-		if t.Logf("adding one more took %v", time.Since(began)); n.Tenants.Named("t99") != before {
+		t.Logf("adding one more took %v", time.Since(began))
+		if n.Tenants.Named("t99") != before {
 			t.Error("adding a tenant rebuilt another")
 		}
 	})

@@ -36,7 +36,8 @@ func AwaitKeyring(ctx context.Context, cfg *config.Config, log *slog.Logger) err
 	stop := httpapi.ServeUnready(listener, httpapi.Check{Name: "keyring", Ready: func() error { return *latest.Load() }})
 	defer stop()
 	for pause, logged := minUnlockPause, ""; isLocked(err); pause = min(2*pause, maxUnlockPause) {
-		if latest.Store(new(err)); err.Error() != logged && ctx.Err() == nil {
+		latest.Store(new(err))
+		if err.Error() != logged && ctx.Err() == nil {
 			logged = err.Error()
 			log.Error("waiting for key holders; the server starts as soon as enough of them answer", "error", err)
 		}

@@ -28,8 +28,14 @@ func (n *Node) webhookService() service {
 			}
 			return all
 		},
-		Start:    func() error { n.Webhooks.Serve(localSubmitter{n.Host}); return nil },
+		Start: func() error {
+			n.Webhooks.Serve(localSubmitter{n.Host})
+			return nil
+		},
 		StepDown: func() { n.Webhooks.Yield() },
-		Stop:     func(ctx context.Context) error { n.Webhooks.Stop(ctx); return nil },
+		Stop: func(ctx context.Context) error {
+			n.Webhooks.Stop(ctx)
+			return nil
+		},
 	}
 }

@@ -84,7 +84,10 @@ func dial(t *testing.T, r *Relay, network, username, password string) *turn.Clie
 		LoggerFactory: &logging.DefaultLoggerFactory{Writer: io.Discard},
 	}))
 	must(0, c.Listen())
-	t.Cleanup(func() { conn.Close(); c.Close() })
+	t.Cleanup(func() {
+		conn.Close()
+		c.Close()
+	})
 	return c
 }
 
@@ -143,7 +146,9 @@ func TestRelay_ForwardsBetweenUDPAndTCP(t *testing.T) {
 
 func TestRelay_IsolatesCalls(t *testing.T) {
 	r := start(t)
-	ann, bob, eve := join(t, r, "udp", "call", "ann"), join(t, r, "udp", "call", "bob"), join(t, r, "udp", "other", "eve")
+	ann := join(t, r, "udp", "call", "ann")
+	bob := join(t, r, "udp", "call", "bob")
+	eve := join(t, r, "udp", "other", "eve")
 	must(eve.WriteTo([]byte("intruder"), bob.LocalAddr()))
 	ann.wantReaches(t, bob, "hello")
 	eventually(t, "the packet is dropped", func() bool { return valueOf(r.metrics.noPeer) == 1 })
@@ -242,8 +247,12 @@ func TestRelay_FloodLeavesRoomForOthers(t *testing.T) {
 }
 
 func TestLimits_Allocations(t *testing.T) {
-	r, now := start(t), stoppedClock()
-	r.now = func() time.Time { now = now.Add(time.Second); return now }
+	r := start(t)
+	now := stoppedClock()
+	r.now = func() time.Time {
+		now = now.Add(time.Second)
+		return now
+	}
 	active, idle := must(allocate(r, "ann")), must(allocate(r, "ann"))
 	for range maxParticipantAllocations - 1 {
 		must(active.WriteTo(nil, active.LocalAddr()))
@@ -265,7 +274,8 @@ func TestLimits_Allocations(t *testing.T) {
 
 func TestLimits_IdleConnectionsCannotFillTheRelay(t *testing.T) {
 	r := start(t)
-	ann, oldest := join(t, r, "tcp", "call", "ann"), dialTCP(t, r)
+	ann := join(t, r, "tcp", "call", "ann")
+	oldest := dialTCP(t, r)
 	for range MaxConnections {
 		dialTCP(t, r)
 	}
@@ -294,7 +304,8 @@ func TestLimits_ConnectionsPerAddress(t *testing.T) {
 	if add(1) != nil || add(2) == nil {
 		t.Error("the limit does not apply to exactly the busy address")
 	}
-	if last.Close(); add(1) == nil {
+	last.Close()
+	if add(1) == nil {
 		t.Error("a closed connection still counts")
 	}
 }
@@ -313,7 +324,8 @@ type flood struct {
 }
 
 func (f *flood) ReadFrom(b []byte) (int, net.Addr, error) {
-	if f.left--; f.left < 0 {
+	f.left--
+	if f.left < 0 {
 		return 0, nil, io.EOF
 	}
 	return copy(b, f.packet), &net.UDPAddr{IP: net.IPv4(203, 0, 113, 1)}, nil
@@ -322,7 +334,8 @@ func (f *flood) ReadFrom(b []byte) (int, net.Addr, error) {
 func TestLimits_RequestRateExemptsMedia(t *testing.T) {
 	sent := requestRate.Burst + 10
 	for kind, want := range map[stun.MessageType]int{stun.BindingRequest: requestRate.Burst, stun.NewType(stun.MethodSend, stun.ClassIndication): sent} {
-		l, got := newUDPListener(&flood{packet: stun.MustBuild(kind).Raw, left: sent}, stoppedClock, newMetrics()), 0
+		l := newUDPListener(&flood{packet: stun.MustBuild(kind).Raw, left: sent}, stoppedClock, newMetrics())
+		got := 0
 		for range sent {
 			if _, _, err := l.ReadFrom(make([]byte, 100)); err == nil {
 				got++

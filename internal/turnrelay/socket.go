@@ -128,7 +128,9 @@ func (s *socket) WriteTo(b []byte, addr net.Addr) (int, error) {
 		return 0, net.ErrClosed
 	default:
 	}
-	m, now, cost := s.relay.metrics, s.relay.now(), max(len(b), minPacketCost)
+	m := s.relay.metrics
+	now := s.relay.now()
+	cost := max(len(b), minPacketCost)
 	s.usedAt.Store(now.UnixNano())
 	switch to := s.relay.socketAt(addr); {
 	case to == nil || to.owner.call != s.owner.call:

@@ -150,7 +150,8 @@ func (c *tcpConn) setPendingLocked(pending bool) {
 	}
 	var deadline time.Time
 	if pending {
-		c.pending, deadline = c.listener.pending.Add(c, c.address), time.Now().Add(allocateTimeout)
+		c.pending = c.listener.pending.Add(c, c.address)
+		deadline = time.Now().Add(allocateTimeout)
 	}
 	_ = c.SetReadDeadline(deadline) // It fails only if the connection is closed.
 }

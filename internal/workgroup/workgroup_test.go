@@ -26,7 +26,8 @@ func TestGroup_LogsPanicWithoutValue(t *testing.T) {
 
 func TestGroup_StopWaitsAndRefusesNewWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g, began := workgroup.New(slog.New(slog.DiscardHandler)), time.Now()
+		g := workgroup.New(slog.New(slog.DiscardHandler))
+		began := time.Now()
 		var served bool
 		var worked, finished time.Duration
 		g.Go(func() {

@@ -75,7 +75,8 @@ func TestAsk_EveryWorkerAnswers(t *testing.T) {
 		t.Errorf("the answers are %q, %v", got, err)
 	}
 	process := group.workers[0].process
-	if group.Close(); !process.ProcessState.Success() {
+	group.Close()
+	if !process.ProcessState.Success() {
 		t.Errorf("a worker has ended with %v, want by itself", process.ProcessState)
 	}
 }

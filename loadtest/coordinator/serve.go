@@ -20,7 +20,8 @@ func Serve[Q, A any](ctx context.Context, in io.Reader, out io.Writer, now func(
 	say := func(l workerMessage) {
 		saying.Lock()
 		defer saying.Unlock()
-		if l.Protocol, l.Now = protocol, now(); json.NewEncoder(out).Encode(l) != nil {
+		l.Protocol, l.Now = protocol, now()
+		if json.NewEncoder(out).Encode(l) != nil {
 			end() // The leader is gone.
 		}
 	}

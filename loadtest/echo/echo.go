@@ -168,7 +168,8 @@ func (s *server) persist(messages []byte) error {
 
 // assign attaches a connection to the pair named in its Hello frame.
 func (s *server) assign(c gnet.Conn, hello []byte) *userConn {
-	number, side := binary.BigEndian.Uint32(hello), hello[4]
+	number := binary.BigEndian.Uint32(hello)
+	side := hello[4]
 	p := s.pairs[number]
 	if p == nil {
 		p = &pair{}
@@ -197,6 +198,7 @@ func (me *userConn) flush() (err error) {
 	if err == nil && len(me.done) > 0 {
 		_, err = me.conn.Write(me.done)
 	}
-	me.done, me.told = me.done[:0], me.told[:0]
+	me.done = me.done[:0]
+	me.told = me.told[:0]
 	return err
 }

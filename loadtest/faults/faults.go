@@ -16,7 +16,11 @@ type fault struct {
 }
 
 var faults = []fault{
-	{"kill", 16, func(b *injection) { b.victim.kill(); b.awaitFailover(); b.victim.start() }},
+	{"kill", 16, func(b *injection) {
+		b.victim.kill()
+		b.awaitFailover()
+		b.victim.start()
+	}},
 	{"kill-twice", 4, (*injection).killTwice},
 	{"kill-two", 3, (*injection).killTwo},
 	{"term", 9, (*injection).term},
@@ -32,15 +36,33 @@ var faults = []fault{
 	}},
 	{"cut-one-link", 4, (*injection).cutOneLink},
 	{"cut-all", 2, (*injection).cutAll},
-	{"power", 7, func(b *injection) { b.victim.failDisk(); b.victim.kill(); b.awaitFailover(); b.victim.reboot() }},
+	{"power", 7, func(b *injection) {
+		b.victim.failDisk()
+		b.victim.kill()
+		b.awaitFailover()
+		b.victim.reboot()
+	}},
 	{"power-of-all", 3, (*injection).powerLossAll},
 	{"disk-fails", 5, (*injection).diskFails},
-	{"disk-low", 2, func(b *injection) { defer b.victim.fill(lowBytes)(); b.sleep(noticeDisk); b.awaitFailover() }},
+	{"disk-low", 2, func(b *injection) {
+		defer b.victim.fill(lowBytes)()
+		b.sleep(noticeDisk)
+		b.awaitFailover()
+	}},
 	{"disk-full", 3, (*injection).diskFull},
 	{"disk-frozen", 4, (*injection).diskFrozen},
-	{"cut-long", 1, func(b *injection) { b.duration = long; b.isolate() }},
-	{"pause-long", 1, func(b *injection) { b.duration = long; b.pause() }},
-	{"frozen-long", 1, func(b *injection) { b.duration = long; b.diskFrozen() }},
+	{"cut-long", 1, func(b *injection) {
+		b.duration = long
+		b.isolate()
+	}},
+	{"pause-long", 1, func(b *injection) {
+		b.duration = long
+		b.pause()
+	}},
+	{"frozen-long", 1, func(b *injection) {
+		b.duration = long
+		b.diskFrozen()
+	}},
 	{"kill-long", 1, (*injection).killLong},
 	{"emptied", 1, (*injection).replaceWithEmpty},
 }
@@ -124,7 +146,8 @@ func (i *injection) awaitService() (silence time.Duration) {
 		silence, i.err = i.load.LongestStall()
 	}
 	if i.err == nil && i.leads && len(i.leaders) > 1 {
-		if i.err = i.load.Drain(); i.err == nil {
+		i.err = i.load.Drain()
+		if i.err == nil {
 			silence, _, i.err = i.load.Impact()
 		}
 	}
@@ -165,7 +188,8 @@ func (i *injection) term() {
 	n := i.victim
 	n.mayEnd = true
 	n.signal(syscall.SIGTERM)
-	if i.await("the node to stop", n.ended); i.err == nil && !n.process.ProcessState.Success() {
+	i.await("the node to stop", n.ended)
+	if i.err == nil && !n.process.ProcessState.Success() {
 		i.must(fmt.Errorf("%s exited with %v", n.name, n.process.ProcessState))
 	}
 	n.kill()

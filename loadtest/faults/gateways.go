@@ -14,19 +14,30 @@ import (
 // gatewayFaults are added to the faults if the testbed has gateways.
 var gatewayFaults = []fault{
 	{"cut-from-gateways", 4, (*injection).cutFromGateways},
-	{"gateway-kill", 6, atGateway(func(i *injection) { i.victim.kill(); i.awaitFailover(); i.victim.start() })},
+	{"gateway-kill", 6, atGateway(func(i *injection) {
+		i.victim.kill()
+		i.awaitFailover()
+		i.victim.start()
+	})},
 	{"gateway-term", 4, atGateway((*injection).term)},
 	{"gateway-pause", 5, atGateway((*injection).pause)},
 	{"gateway-cut-feed", 6, atGateway((*injection).cutFeed)},
 	{"gateway-cut", 5, atGateway((*injection).cutGateway)},
-	{"gateway-pause-long", 1, atGateway(func(i *injection) { i.duration = long; i.pause() })},
-	{"gateway-cut-long", 1, atGateway(func(i *injection) { i.duration = long; i.cutGateway() })},
+	{"gateway-pause-long", 1, atGateway(func(i *injection) {
+		i.duration = long
+		i.pause()
+	})},
+	{"gateway-cut-long", 1, atGateway(func(i *injection) {
+		i.duration = long
+		i.cutGateway()
+	})},
 }
 
 // atGateway returns a fault that runs do with a random gateway as its victim.
 func atGateway(do func(*injection)) func(*injection) {
 	return func(i *injection) {
-		i.victim, i.leads = i.gateways[i.random.IntN(len(i.gateways))], false
+		i.victim = i.gateways[i.random.IntN(len(i.gateways))]
+		i.leads = false
 		i.note("the victim is %s instead", i.victim.name)
 		do(i)
 	}
@@ -36,7 +47,8 @@ func atGateway(do func(*injection)) func(*injection) {
 // so no command can succeed until the partition heals.
 func (i *injection) cutFromGateways() {
 	defer i.partition(routesBetween(i.victim, i.gateways...))()
-	if i.upTo(2 * election); !i.leads {
+	i.upTo(2 * election)
+	if !i.leads {
 		i.awaitService()
 	}
 }
@@ -44,7 +56,10 @@ func (i *injection) cutFromGateways() {
 // cutFeed partitions a gateway from the node that feeds it, until it has subscribed to another node.
 func (i *injection) cutFeed() {
 	var feed *node
-	i.await("the gateway's feed", func() bool { feed = i.feedOf(i.victim, i.leader); return feed != nil })
+	i.await("the gateway's feed", func() bool {
+		feed = i.feedOf(i.victim, i.leader)
+		return feed != nil
+	})
 	if feed == nil {
 		return
 	}
@@ -79,7 +94,8 @@ func (tb *testbed) addGateways(count int) *loadtest.Server {
 	tb.must(tb.nodes[0].Cluster(tb.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInviteGateway}, &invitation))
 	for i := range count {
 		g := tb.newProcess(fmt.Sprint("g", i+1))
-		g.gateway, g.invitation = true, invitation.Join
+		g.gateway = true
+		g.invitation = invitation.Join
 		g.start()
 		tb.gateways = append(tb.gateways, g)
 	}

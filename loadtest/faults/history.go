@@ -52,7 +52,8 @@ type chat struct {
 
 // record creates the conversations and starts the clients. They run until check is called or tb.ctx is done.
 func (tb *testbed) record() *history {
-	all, sets := tb.processes(), len(tb.nodes)/nodeCount
+	all := tb.processes()
+	sets := len(tb.nodes) / nodeCount
 	h := &history{httpUser: tb.newUser("historian"), began: time.Now(), pause: operationPause * time.Duration(sets)}
 	for range 1 + extraChats*(sets-1) {
 		id, seq := h.createGroup()
@@ -73,7 +74,9 @@ func (tb *testbed) record() *history {
 // same request ID. Starting a new send instead would leave too many open operations to check.
 func (h *history) keepSending(ctx context.Context, id int, n *node) {
 	for count := 0; loadtest.Sleep(ctx, h.pause) == nil; count++ {
-		c, text, resp := h.randomChat(), fmt.Sprint(n.name, "-", count), &pb.SendResponse{}
+		c := h.randomChat()
+		text := fmt.Sprint(n.name, "-", count)
+		resp := &pb.SendResponse{}
 		op := porcupine.Operation{ClientId: id, Input: send(text), Call: h.now(), Return: never}
 		for ; ctx.Err() == nil; _ = loadtest.Sleep(ctx, h.pause) { // The condition checks ctx.
 			if h.call(ctx, n, "Messages.Send", sendRequest(c.id, text), resp) == nil {
@@ -88,7 +91,9 @@ func (h *history) keepSending(ctx context.Context, id int, n *node) {
 // keepReading reads the latest messages through n. A failed read has no effect, so it is not recorded.
 func (h *history) keepReading(ctx context.Context, id int, n *node) {
 	for loadtest.Sleep(ctx, h.pause) == nil {
-		c, call, page := h.randomChat(), h.now(), &pb.HistoryResponse{}
+		c := h.randomChat()
+		call := h.now()
+		page := &pb.HistoryResponse{}
 		if h.call(ctx, n, "Messages.History", &pb.HistoryRequest{ConversationId: c.id, Limit: tailLength}, page) != nil {
 			continue
 		}

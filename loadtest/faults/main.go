@@ -75,7 +75,8 @@ func main() {
 	if *inside != "" && *mutantName != "" {
 		err = requireRejection(err)
 	}
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "FAILED:", err)
 		os.Exit(1)
 	}
@@ -103,7 +104,8 @@ func resolveFlags() error {
 func runClusters(ctx context.Context) error {
 	for total := 0; ; *seed++ {
 		kills, err := reexecInNamespaces(ctx)
-		if total += kills; err == nil && *splitKills > 0 {
+		total += kills
+		if err == nil && *splitKills > 0 {
 			fmt.Printf("%d of %d kills inside splits are done.\n\n", total, *splitKills)
 		}
 		if err != nil || total >= *splitKills {
@@ -221,7 +223,8 @@ func expandByWeight(names string) (deck []fault, err error) {
 		all = slices.Concat(all, setFaults)
 	}
 	for _, f := range all {
-		if known = append(known, f.name); names == "" || slices.Contains(strings.Split(names, ","), f.name) {
+		known = append(known, f.name)
+		if names == "" || slices.Contains(strings.Split(names, ","), f.name) {
 			deck = append(deck, slices.Repeat([]fault{f}, f.weight)...)
 		}
 	}

@@ -16,7 +16,8 @@ func TestLogModel_AcceptsOnlyLinearizableHistories(t *testing.T) {
 		copy(latest[:], newestFirst)
 		return porcupine.Operation{Call: call, Return: end, Input: read{}, Output: latest}
 	}
-	a, b := message{1, "a"}, message{2, "b"}
+	a := message{1, "a"}
+	b := message{2, "b"}
 	unknown := porcupine.Operation{Call: 0, Return: never, Input: send("a")}
 	for name, c := range map[string]struct {
 		history history

@@ -56,9 +56,11 @@ type node struct {
 
 func (tb *testbed) newNode(shards entity.ShardRange) *node {
 	n := tb.newProcess(fmt.Sprint("n", len(tb.nodes)+1))
-	n.shards, n.disk = shards, filepath.Join(tb.dir, n.name)
+	n.shards = shards
+	n.disk = filepath.Join(tb.dir, n.name)
 	tb.nodes = append(tb.nodes, n)
-	n.image, n.DataDir = n.disk+".img", filepath.Join(n.disk, "data")
+	n.image = n.disk + ".img"
+	n.DataDir = filepath.Join(n.disk, "data")
 	tb.run("mkfs.ext4", "-q", "-m", "0", n.image, diskSize)
 	n.mount()
 	return n
@@ -68,9 +70,11 @@ func (tb *testbed) newNode(shards entity.ShardRange) *node {
 func (tb *testbed) newProcess(name string) *node {
 	number := len(tb.processes()) + 1
 	n := &node{testbed: tb, name: name, ip: fmt.Sprintf("10.0.%d.2", number), network: filepath.Join(tb.dir, name+".net"), thaw: func() {}}
-	n.Address, n.Internal = n.ip+":"+publicPort, "http://"+n.ip+":"+internalPort
+	n.Address = n.ip + ":" + publicPort
+	n.Internal = "http://" + n.ip + ":" + internalPort
 	n.Token = tb.token
-	n.URL, n.HTTP = "ws://"+n.Address+"/connection/websocket", "http://"+n.Address
+	n.URL = "ws://" + n.Address + "/connection/websocket"
+	n.HTTP = "http://" + n.Address
 	router := fmt.Sprintf("10.0.%d.1", number)
 	tb.must(os.WriteFile(n.network, nil, 0o600))
 	tb.run("unshare", "--net="+n.network, "true")
@@ -87,9 +91,11 @@ func (n *node) start() {
 	if n.testbed.err != nil {
 		return
 	}
-	command, own := []string{"serve", "--data-dir", n.DataDir}, []string{"cluster.name=" + n.name}
+	command := []string{"serve", "--data-dir", n.DataDir}
+	own := []string{"cluster.name=" + n.name}
 	if n.gateway {
-		command, own = []string{"gateway"}, append(own, "cluster.join="+n.invitation)
+		command = []string{"gateway"}
+		own = append(own, "cluster.join="+n.invitation)
 	} else if n.invitation != "" {
 		own = append(own, "cluster.listen="+n.ip+":"+clusterPort, "cluster.join="+n.invitation)
 	}
@@ -97,17 +103,21 @@ func (n *node) start() {
 	for _, setting := range slices.Concat(own, settings, n.testbed.bucket) {
 		args = append(args, "--set", setting)
 	}
-	cmd, done := exec.Command("nsenter", args...), make(chan struct{})
+	cmd := exec.Command("nsenter", args...)
+	done := make(chan struct{})
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	cmd.Env = append(os.Environ(), cluster.MutantEnv+"="+*mutantName)
 	said, err := cmd.StderrPipe()
 	if err == nil {
 		err = cmd.Start()
 	}
-	if n.testbed.must(err); err != nil {
+	n.testbed.must(err)
+	if err != nil {
 		return
 	}
-	n.process, n.done, n.mayEnd = cmd, done, false
+	n.process = cmd
+	n.done = done
+	n.mayEnd = false
 	go func() { // Runs until the process exits.
 		defer close(done)
 		for lines := bufio.NewScanner(said); lines.Scan(); {
@@ -210,7 +220,8 @@ func (n *node) reboot() {
 func (n *node) fill(left int64) (free func()) {
 	name := filepath.Join(n.disk, "ballast")
 	f, err := os.Create(name)
-	if n.testbed.must(err); err != nil {
+	n.testbed.must(err)
+	if err != nil {
 		return func() {}
 	}
 	size := int64(0)

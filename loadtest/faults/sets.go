@@ -18,11 +18,20 @@ import (
 var setFaults = []fault{
 	{"kill-leaders", 4, func(i *injection) { i.killAll(i.leaders) }},
 	{"kill-set", 3, func(i *injection) { i.killAll(i.setOf(i.victim)) }},
-	{"kill-set-long", 1, func(i *injection) { i.duration = long; i.killAll(i.setOf(i.victim)) }},
+	{"kill-set-long", 1, func(i *injection) {
+		i.duration = long
+		i.killAll(i.setOf(i.victim))
+	}},
 	{"cut-from-sets", 5, func(i *injection) { i.cutFromSets(i.victim) }},
 	{"cut-set", 4, func(i *injection) { i.cutFromSets(i.setOf(i.victim)...) }},
-	{"kill-set-long", 1, func(i *injection) { i.duration = long; i.killAll(i.setOf(i.victim)) }},
-	{"cut-set-long", 1, func(i *injection) { i.duration = long; i.cutFromSets(i.setOf(i.victim)...) }},
+	{"kill-set-long", 1, func(i *injection) {
+		i.duration = long
+		i.killAll(i.setOf(i.victim))
+	}},
+	{"cut-set-long", 1, func(i *injection) {
+		i.duration = long
+		i.cutFromSets(i.setOf(i.victim)...)
+	}},
 }
 
 func (i *injection) killAll(victims []*node) {
@@ -91,17 +100,20 @@ func (tb *testbed) grow(t *tally) error {
 func (tb *testbed) split(shards entity.ShardRange, t *tally) error {
 	voters := tb.owners(shards)
 	learners := tb.addNodes(voters[0], nodeCount)
-	if tb.awaitHealthy(); tb.err != nil {
+	tb.awaitHealthy()
+	if tb.err != nil {
 		return tb.err
 	}
 	h := tb.record()
 	defer h.stop()
 	tb.syncer.beforeSplits = append(tb.syncer.beforeSplits, tb.syncer.mark())
-	i, name := &injection{testbed: tb, leader: tb.byName(voters[0].status().Leader)}, "split"
+	i := &injection{testbed: tb, leader: tb.byName(voters[0].status().Leader)}
+	name := "split"
 	req := httpapi.ClusterRequest{Do: httpapi.ClusterSplit, Set: shards.First, Onto: namesOf(learners)}
 	request := func() error { return voters[0].Cluster(tb.ctx, req, new(any)) }
 	tb.note("splitting shards %v onto %v", shards, req.Onto)
-	if tb.must(tb.load.Mark()); *splitKills > 0 {
+	tb.must(tb.load.Mark())
+	if *splitKills > 0 {
 		name = "split-kill"
 		i.interruptSplit(request, voters, learners)
 	} else {
@@ -111,7 +123,8 @@ func (tb *testbed) split(shards entity.ShardRange, t *tally) error {
 	for n := range nodeCount {
 		voters[n].shards.End, learners[n].shards.First = middle, middle
 	}
-	if tb.awaitHealthy(); tb.err != nil {
+	tb.awaitHealthy()
+	if tb.err != nil {
 		return tb.err
 	}
 	i.measure(name)
@@ -134,9 +147,12 @@ const (
 // interruptSplit requests a split, kills some of its nodes at a random moment, and restarts them. Like an
 // operator, it repeats the request if the split has not begun.
 func (i *injection) interruptSplit(request func() error, voters, learners []*node) {
-	leader, n := cmp.Or(i.leader, voters[0]), i.random.IntN(nodeCount)
+	leader := cmp.Or(i.leader, voters[0])
+	n := i.random.IntN(nodeCount)
 	choices := [][]*node{{leader}, {voters[n]}, {learners[n]}, {leader, learners[n]}, voters, learners, slices.Concat(voters, learners)}
-	victims, proposed, done := choices[i.random.IntN(len(choices))], make(chan struct{}), make(chan struct{})
+	victims := choices[i.random.IntN(len(choices))]
+	proposed := make(chan struct{})
+	done := make(chan struct{})
 	i.splitProposed.Store(&proposed)
 	delay := float64(minKillDelay) * math.Pow(float64(maxKillDelay/minKillDelay), i.random.Float64())
 	go func() { // Exits when the request returns or times out.
@@ -147,7 +163,8 @@ func (i *injection) interruptSplit(request func() error, voters, learners []*nod
 	case <-done:
 	case <-proposed:
 	}
-	moment, began := insideSplit, time.Now()
+	moment := insideSplit
+	began := time.Now()
 	select {
 	case <-done:
 		moment = "after the response"

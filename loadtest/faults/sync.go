@@ -27,7 +27,8 @@ func (tb *testbed) newSyncer() *syncer {
 	s := &syncer{httpUser: tb.newUser("syncer"), latest: map[uint64]uint64{}}
 	for range chatsPerSet * *setCount {
 		group, seq := s.createGroup()
-		s.groups, s.latest[group] = append(s.groups, group), seq
+		s.groups = append(s.groups, group)
+		s.latest[group] = seq
 	}
 	return s
 }
@@ -47,7 +48,8 @@ func (s *syncer) check(points ...syncPoint) {
 	for _, p := range slices.Concat(points, s.beforeSplits) {
 		_, dialogs := s.sync(p.token)
 		for _, group := range s.groups {
-			first, events := p.seqs[group]+1, dialogs[group].GetEvents()
+			first := p.seqs[group] + 1
+			events := dialogs[group].GetEvents()
 			if dialogs[group].GetMore() { // The response says that it omits older events.
 				first = s.latest[group]
 			}
@@ -74,13 +76,15 @@ func (s *syncer) sync(token string) (string, map[uint64]*pb.SyncedDialog) {
 	dialogs := map[uint64]*pb.SyncedDialog{}
 	for more := true; more; {
 		page := &pb.SyncResponse{}
-		if s.mustCall("Dialogs.Sync", &pb.SyncRequest{Token: token}, page); page.Reset_ && token != "" {
+		s.mustCall("Dialogs.Sync", &pb.SyncRequest{Token: token}, page)
+		if page.Reset_ && token != "" {
 			s.testbed.must(fmt.Errorf("the sync token %s was not recognized", token))
 		}
 		for _, d := range page.Dialogs {
 			dialogs[d.Dialog.ConversationId] = d
 		}
-		token, more = page.Token, page.More
+		token = page.Token
+		more = page.More
 	}
 	return token, dialogs
 }

@@ -40,7 +40,9 @@ func printRow(name string, injections []*injection) {
 	var gap, slowest time.Duration
 	var failovers []time.Duration
 	for _, i := range injections {
-		gap, slowest, dropped = max(gap, i.gap), max(slowest, i.slowest), dropped+i.dropped
+		gap = max(gap, i.gap)
+		slowest = max(slowest, i.slowest)
+		dropped = dropped + i.dropped
 		if i.leads {
 			atLeader++
 		}

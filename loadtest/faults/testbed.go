@@ -68,7 +68,8 @@ func (tb *testbed) open(dir string) (server *loadtest.Server, err error) {
 	tb.must(err)
 	first.Token, first.Others = tb.token, serversOf(tb.addNodes(first, nodeCount-1))
 	tb.awaitHealthy()
-	if server = &first.Server; *gatewayCount > 0 {
+	server = &first.Server
+	if *gatewayCount > 0 {
 		server = tb.addGateways(*gatewayCount)
 		tb.awaitHealthy()
 	}
@@ -110,7 +111,8 @@ func (tb *testbed) close() {
 
 // inject runs one fault and waits for the cluster to recover fully.
 func (tb *testbed) inject(number int, f fault, t *tally) error {
-	if tb.awaitHealthy(); tb.err != nil {
+	tb.awaitHealthy()
+	if tb.err != nil {
 		return tb.err
 	}
 	leader := tb.leaders[tb.random.IntN(len(tb.leaders))]
@@ -122,7 +124,8 @@ func (tb *testbed) inject(number int, f fault, t *tally) error {
 	tb.must(tb.load.Mark())
 	f.do(b)
 	tb.note("fault %d is over; failover %v", number, b.failover)
-	if tb.awaitHealthy(); tb.err == nil {
+	tb.awaitHealthy()
+	if tb.err == nil {
 		b.measure(f.name)
 	}
 	if tb.err != nil {

@@ -29,7 +29,9 @@ func (tb *testbed) newUser(name string) httpUser {
 
 // createGroup creates a group with one message, and returns its ID and the message's seq.
 func (u httpUser) createGroup() (id, seq uint64) {
-	name, group, first := fmt.Sprint("group-", time.Now().UnixNano()), &pb.CreateGroupResponse{}, &pb.SendResponse{}
+	name := fmt.Sprint("group-", time.Now().UnixNano())
+	group := &pb.CreateGroupResponse{}
+	first := &pb.SendResponse{}
 	u.mustCall("Groups.Create", &pb.CreateGroupRequest{RequestId: name, Name: name}, group)
 	u.mustCall("Messages.Send", sendRequest(group.ConversationId, firstText), first)
 	return group.ConversationId, first.Seq
@@ -37,7 +39,8 @@ func (u httpUser) createGroup() (id, seq uint64) {
 
 // mustCall retries a call on random nodes and gateways until it succeeds.
 func (u httpUser) mustCall(method string, req, resp proto.Message) {
-	tb, all := u.testbed, u.testbed.processes()
+	tb := u.testbed
+	all := u.testbed.processes()
 	tb.await(method+" to succeed", func() bool {
 		n := all[rand.N(len(all))] // Retries must not change the seeded sequence of faults.
 		ctx, cancel := context.WithTimeout(tb.ctx, waitTimeout/4)

@@ -174,7 +174,10 @@ func (l *assistantLoad) measureMemory(ctx context.Context, r *AssistantReport) e
 		if err := a.ask(ctx, l.run, "never stop"); err != nil {
 			return err
 		}
-		return loadtest.Until(ctx, "the first chunk", func() bool { h := a.received(); return len(h.pieces) > 0 || h.ends > 0 })
+		return loadtest.Until(ctx, "the first chunk", func() bool {
+			h := a.received()
+			return len(h.pieces) > 0 || h.ends > 0
+		})
 	}); err != nil {
 		return err
 	}
@@ -185,7 +188,8 @@ func (l *assistantLoad) measureMemory(ctx context.Context, r *AssistantReport) e
 	if open := l.model.Open(); open != len(l.askers) {
 		return fmt.Errorf("%d answers are streaming concurrently, expected %d", open, len(l.askers))
 	}
-	r.BytesPerStream, r.RSS = (during-before)/float64(len(l.askers)), rss
+	r.BytesPerStream = (during - before) / float64(len(l.askers))
+	r.RSS = rss
 	if err := l.forEach(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
 		a := l.askers[n]
 		stop := &pb.StopAnswerRequest{ConversationId: a.conversation, Question: a.questions[len(a.questions)-1]}
@@ -205,9 +209,13 @@ func (l *assistantLoad) runBurst(ctx context.Context, what string, pieces int) (
 	if err != nil {
 		return v, err
 	}
-	takes, want := time.Duration(pieces+1)*l.plan.Pace, counted(pieces)
+	takes := time.Duration(pieces+1) * l.plan.Pace
+	want := counted(pieces)
 	shown := l.plan.Progress.Running(what, takes, nil)
-	if err := l.forEach(ctx, len(l.askers), func() { shown(); v.most = max(v.most, l.model.Open()) }, func(ctx context.Context, n int) error {
+	if err := l.forEach(ctx, len(l.askers), func() {
+		shown()
+		v.most = max(v.most, l.model.Open())
+	}, func(ctx context.Context, n int) error {
 		if err := l.askers[n].ask(ctx, l.run, fmt.Sprint("count to ", pieces)); err != nil {
 			return err
 		}
@@ -235,7 +243,8 @@ func (l *assistantLoad) profile(ctx context.Context) error {
 
 // checkHistory verifies that user n's history contains exactly the answers that the user received.
 func (l *assistantLoad) checkHistory(ctx context.Context, n int) error {
-	a, page := l.askers[n], &pb.HistoryResponse{}
+	a := l.askers[n]
+	page := &pb.HistoryResponse{}
 	if err := a.Call(ctx, "Messages.History", &pb.HistoryRequest{ConversationId: a.conversation}, page); err != nil {
 		return err
 	}
@@ -289,13 +298,15 @@ func (a *asker) receive(e *pb.Event) {
 	defer a.mu.Unlock()
 	switch h, piece, message := a.stream, (&pb.AnswerChunk{}), (&pb.MessageSent{}); {
 	case e.Type == answerPiece && piece.UnmarshalVT(e.Body) == nil:
-		if h.pieces = append(h.pieces, piece); len(h.pieces) == 1 {
+		h.pieces = append(h.pieces, piece)
+		if len(h.pieces) == 1 {
 			h.first = time.Since(h.asked)
 		}
 	case e.Type == messageSent && e.By != a.name && message.UnmarshalVT(e.Body) == nil:
 		h.messages = append(h.messages, message)
 	case e.Type == answerEnded:
-		if h.ends++; h.ends == 1 {
+		h.ends++
+		if h.ends == 1 {
 			close(h.ended)
 		}
 	}
@@ -318,7 +329,8 @@ func (a *asker) await(ctx context.Context, timeout time.Duration, ending pb.Gene
 	}
 	text, gaps, err := a.received().check(a.questions[len(a.questions)-1], ending)
 	a.gaps += gaps
-	if a.answers = append(a.answers, text); err == nil && !right(text) {
+	a.answers = append(a.answers, text)
+	if err == nil && !right(text) {
 		return fmt.Errorf("the answer %.80q does not match the model's output", text)
 	}
 	return err
@@ -331,7 +343,8 @@ func (s answerStream) check(question uint64, ending pb.Generated_Ending) (text s
 	if len(s.messages) != 1 || s.ends != 1 {
 		return "", 0, fmt.Errorf("the answer has %d messages and %d end signals, expected one of each", len(s.messages), s.ends)
 	}
-	label, at := s.messages[0].Generated, 0
+	label := s.messages[0].Generated
+	at := 0
 	if label.GetEnding() != ending {
 		return "", 0, fmt.Errorf("the answer ended as %v, expected %v", label.GetEnding(), ending)
 	}

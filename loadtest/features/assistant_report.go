@@ -26,7 +26,8 @@ type AssistantReport struct {
 
 func (r *AssistantReport) compare(short, long burst) {
 	n := float64(r.Streams)
-	r.AtOnce, r.Signals = long.most, float64(long.signals)/n
+	r.AtOnce = long.most
+	r.Signals = float64(long.signals) / n
 	r.CPUPerShort, r.CPUPerLong = loadtest.Micros(short.cpu)/n, loadtest.Micros(long.cpu)/n
 	r.CPUPerPiece = (r.CPUPerLong - r.CPUPerShort) / float64(r.Pieces)
 	r.FirstP50Ms, r.FirstP99Ms = loadtest.Quantiles(long.first)

@@ -13,8 +13,11 @@ func TestAnswerStream_DetectsInconsistentChunks(t *testing.T) {
 		spoil func(h *answerStream)
 		want  string
 	}{
-		"nothing":        {func(*answerStream) {}, "0 gaps, <nil>"},
-		"a long answer":  {func(h *answerStream) { h.messages[0].Generated.More, h.pieces[1].Text = true, "two three four" }, "0 gaps, <nil>"},
+		"nothing": {func(*answerStream) {}, "0 gaps, <nil>"},
+		"a long answer": {func(h *answerStream) {
+			h.messages[0].Generated.More = true
+			h.pieces[1].Text = "two three four"
+		}, "0 gaps, <nil>"},
 		"a lost piece":   {func(h *answerStream) { h.pieces = h.pieces[1:] }, "1 gaps, <nil>"},
 		"a piece twice":  {func(h *answerStream) { h.pieces = append(h.pieces, h.pieces[1]) }, "does not match the final message"},
 		"a wrong piece":  {func(h *answerStream) { h.pieces[1].Text = "too " }, "does not match the final message"},

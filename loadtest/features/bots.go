@@ -74,7 +74,8 @@ func (l *botLoad) compare(ctx context.Context, groupCount, botCount int, profile
 	if err != nil {
 		return r, err
 	}
-	messages, pause := l.plan.Messages/botCount, time.Duration(0)
+	messages := l.plan.Messages / botCount
+	pause := time.Duration(0)
 	if l.plan.Rate > 0 {
 		pause = time.Second * time.Duration(botCount) / time.Duration(l.plan.Rate)
 	}
@@ -147,7 +148,8 @@ func (l *botLoad) owner(n int) *client.Client { return l.users[n%BotLoadUsers] }
 func (l *botLoad) createGroups(ctx context.Context, count int) ([]uint64, error) {
 	groups := make([]uint64, count)
 	return groups, l.each(ctx, "creating groups", count, func(n int) error {
-		req, created := &pb.CreateGroupRequest{RequestId: rand.Text(), Name: "Load", JoinRule: pb.JoinRule_OPEN}, &pb.CreateGroupResponse{}
+		req := &pb.CreateGroupRequest{RequestId: rand.Text(), Name: "Load", JoinRule: pb.JoinRule_OPEN}
+		created := &pb.CreateGroupResponse{}
 		if err := l.owner(n).Call(ctx, "Groups.Create", req, created); err != nil {
 			return err
 		}

@@ -23,7 +23,8 @@ type loadBot struct {
 
 // createBots creates bots that read all messages.
 func (l *botLoad) createBots(ctx context.Context, count int) ([]*loadBot, error) {
-	bots, first := make([]*loadBot, count), l.created
+	bots := make([]*loadBot, count)
+	first := l.created
 	l.created += count
 	return bots, l.each(ctx, "creating bots", count, func(n int) error {
 		token, err := l.server.Token(loadtest.UserName(BotLoadUsers + (first+n)/MaxBots))
@@ -59,7 +60,8 @@ func (b *loadBot) receive(ctx context.Context, count int, total *atomic.Int64) e
 		}
 		for _, u := range reply.Result {
 			m := u.Message
-			if b.offset = u.ID + 1; m.Text == "" {
+			b.offset = u.ID + 1
+			if m.Text == "" {
 				continue
 			}
 			if last := b.lastMessage[m.Chat.ID]; m.ID <= last {

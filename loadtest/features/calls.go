@@ -90,7 +90,8 @@ func (l *callsLoad) chat(ctx context.Context, stage string, d time.Duration, int
 			return err
 		}
 		recordLatency(into, time.Since(began))
-		if shown(); time.Now().After(end) {
+		shown()
+		if time.Now().After(end) {
 			return nil
 		}
 	}
@@ -129,7 +130,8 @@ func (l *callsLoad) measureRelay(ctx context.Context) error {
 	if l.plan.Profile != "" {
 		profiler.Go(func() error { return l.server.Profile(ctx, l.plan.Profile, l.plan.Duration) })
 	}
-	began, earlier := time.Now(), l.received.Load()
+	began := time.Now()
+	earlier := l.received.Load()
 	waitErr := l.wait(ctx, "calls alone", l.plan.Duration)
 	after, err := l.server.Usage(ctx)
 	seconds := time.Since(began).Seconds()

@@ -86,11 +86,13 @@ func (c *voiceCall) start(ctx context.Context, all *errgroup.Group) error {
 
 // join starts or answers the call on device i, and allocates its relayed address.
 func (c *voiceCall) join(ctx context.Context, i int) (err error) {
-	joined, servers := &pb.JoinCallResponse{}, &pb.CallServersResponse{}
+	joined := &pb.JoinCallResponse{}
+	servers := &pb.CallServersResponse{}
 	if err := c.clients[i].Call(ctx, "Calls.Join", &pb.JoinCallRequest{ConversationId: c.conversation, CallId: c.id}, joined); err != nil {
 		return fmt.Errorf("join a call: %w", err)
 	}
-	if c.devices[i].participant = joined.ParticipantId; i == 0 {
+	c.devices[i].participant = joined.ParticipantId
+	if i == 0 {
 		c.id = joined.Call.GetCallId()
 	}
 	req := &pb.CallServersRequest{ConversationId: c.conversation, CallId: c.id}
@@ -132,7 +134,8 @@ func (c *voiceCall) talk(ctx context.Context, i int, peer net.Addr) error {
 
 // receive verifies and counts packets until the allocation is released.
 func (c *voiceCall) receive(i int) error {
-	d, packet := &c.devices[i], make([]byte, 2*voicePacketBytes)
+	d := &c.devices[i]
+	packet := make([]byte, 2*voicePacketBytes)
 	for {
 		n, _, err := d.relay.ReadFrom(packet)
 		if _, released := err.(*net.OpError); released {

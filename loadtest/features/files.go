@@ -130,7 +130,8 @@ func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, pai
 	if r.before, err = l.server.Usage(ctx); err != nil {
 		return nil, err
 	}
-	began, shown := time.Now(), l.plan.Progress.Running(what, d, nil)
+	began := time.Now()
+	shown := l.plan.Progress.Running(what, d, nil)
 	var working atomic.Int64
 	working.Store(int64(len(pairs)))
 	going := func() bool { return time.Since(began) < d || working.Load() > 0 }
@@ -147,7 +148,8 @@ func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, pai
 		}
 		return err
 	})
-	if r.took = time.Since(began); err == nil {
+	r.took = time.Since(began)
+	if err == nil {
 		r.after, err = l.server.Usage(ctx)
 	}
 	return r, err
@@ -184,7 +186,8 @@ func (l *filesLoad) trackPeakMemory(ctx context.Context, r *round, going func() 
 
 // transfer uploads, sends, downloads and verifies one file.
 func (l *filesLoad) transfer(ctx context.Context, r *round, c *userPair) error {
-	n, began := l.number(), time.Now()
+	n := l.number()
+	began := time.Now()
 	ref, err := client.Upload(ctx, l.server.HTTP, c.tokens[0], "load", l.samples.bytes, l.samples.open(n))
 	if err != nil {
 		return fmt.Errorf("upload a file: %w", err)
@@ -209,7 +212,8 @@ func (l *filesLoad) transfer(ctx context.Context, r *round, c *userPair) error {
 	if err := errors.Join(compare(body, l.samples.open(n)), body.Close()); err != nil {
 		return fmt.Errorf("file %s does not match the upload: %w", ref, err)
 	}
-	if r.note(r.download, began); l.plan.Images {
+	r.note(r.download, began)
+	if l.plan.Images {
 		return l.thumbnail(ctx, c, place)
 	}
 	return nil

@@ -37,7 +37,8 @@ func newFilesReport(quiet, busy *round, fileBytes int64) *FilesReport {
 	r.QuietTextP50Ms, r.QuietTextP99Ms = loadtest.Quantiles(quiet.text)
 	if busy.after.CPU > 0 && r.Files > 0 {
 		r.CPUPerFile = new(loadtest.Micros(busy.after.CPU-busy.before.CPU) / 1e3 / float64(r.Files))
-		r.QuietRSS, r.PeakRSS = new(busy.before.RSS), new(max(busy.peakRSS, busy.after.RSS))
+		r.QuietRSS = new(busy.before.RSS)
+		r.PeakRSS = new(max(busy.peakRSS, busy.after.RSS))
 	}
 	return r
 }

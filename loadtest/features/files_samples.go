@@ -40,7 +40,8 @@ func newSamples(p loadtest.Plan) (*samples, error) {
 		photo.Y[i] = byte(i%p.Width*200/p.Width + grain.IntN(20))
 	}
 	for i := range photo.Cb {
-		photo.Cb[i], photo.Cr[i] = byte(96+i*64/len(photo.Cb)), 128
+		photo.Cb[i] = byte(96 + i*64/len(photo.Cb))
+		photo.Cr[i] = 128
 	}
 	var file bytes.Buffer
 	if err := jpeg.Encode(&file, photo, &jpeg.Options{Quality: 85}); err != nil {

@@ -109,7 +109,8 @@ func (l *pushLoad) prepare(ctx context.Context, service string) error {
 	if err != nil {
 		return err
 	}
-	users, encode := l.plan.Users, base64.RawURLEncoding.EncodeToString
+	users := l.plan.Users
+	encode := base64.RawURLEncoding.EncodeToString
 	for _, stage := range []struct {
 		name  string
 		count int
@@ -212,7 +213,8 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 		}
 	}
 	after, _, err := l.server.UsageOfAll(ctx)
-	r.CPU, r.Fsyncs = loadtest.Micros(after.CPU-before.CPU)/float64(rounds*users), float64(after.Fsyncs-before.Fsyncs)/float64(rounds*users)
+	r.CPU = loadtest.Micros(after.CPU-before.CPU) / float64(rounds*users)
+	r.Fsyncs = float64(after.Fsyncs-before.Fsyncs) / float64(rounds*users)
 	return err
 }
 

@@ -15,7 +15,8 @@ import (
 func runStage(ctx context.Context, p loadtest.Plan, stage string, count, parallel int, pause time.Duration, do func(n int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallel)
-	shown, began := p.Progress.Stage(stage, count), time.Now()
+	shown := p.Progress.Stage(stage, count)
+	began := time.Now()
 	var err error
 	for n := 0; n < count && err == nil; n++ {
 		group.Go(func() error { return do(n) })

@@ -62,7 +62,8 @@ func NoisyTenantSettings(limit int) []string {
 // Tenants measures the message rate of p.Users users: alone, and while another tenant sends 100 times its
 // limit of p.Rate requests per second. It measures alone before and after the flood, so that drift cancels out.
 func Tenants(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (_ *loadtest.Report, err error) {
-	noisy, f := *s, new(flood)
+	noisy := *s
+	f := new(flood)
 	if noisy.Token, err = s.TokensOf(noisyTenant); err != nil {
 		return nil, err
 	}
@@ -70,8 +71,12 @@ func Tenants(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (_ *loadt
 	if err := f.connect(ctx, &noisy, 0); err != nil {
 		return nil, err
 	}
-	r, neighbor := &TenantsReport{Limit: p.Rate}, p
-	neighbor.Kind, neighbor.Rate, neighbor.InFlight, neighbor.Size = "direct", 0, 1, 100
+	r := &TenantsReport{Limit: p.Rate}
+	neighbor := p
+	neighbor.Kind = "direct"
+	neighbor.Rate = 0
+	neighbor.InFlight = 1
+	neighbor.Size = 100
 	neighbor.Codec = simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 	measure := func(mean *float64) error {
 		report, err := loadtest.Direct(ctx, s, neighbor)

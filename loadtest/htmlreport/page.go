@@ -76,7 +76,8 @@ func WriteDiff(out io.Writer, d *result.Diff) error {
 
 func newTile(f result.Figure) tile {
 	t := tile{Title: cmp.Or(f.Headline, f.Title())}
-	if t.Number, t.Unit = f.Unit.Split(f.Value); f.Unit == result.PerSecond {
+	t.Number, t.Unit = f.Unit.Split(f.Value)
+	if f.Unit == result.PerSecond {
 		t.Unit = "per second"
 	}
 	return t

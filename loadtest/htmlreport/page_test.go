@@ -62,7 +62,8 @@ func TestWrite_PlotsCanBeSavedWithContext(t *testing.T) {
 
 func TestWrite_StartsWithVerdict(t *testing.T) {
 	r := run(t, "mine")
-	r.Missed, r.Objectives = "too slow", []result.Objective{{Figure: "p99", Target: "< 50 ms", Result: "62 ms"}}
+	r.Missed = "too slow"
+	r.Objectives = []result.Objective{{Figure: "p99", Target: "< 50 ms", Result: "62 ms"}}
 	var page strings.Builder
 	want := regexp.MustCompile(`(?s)<main>\s*<section class="verdict bad".*FAILED.*p99.*&lt; 50 ms.*62 ms.*Checked`)
 	if err := Write(&page, r); err != nil || !want.MatchString(page.String()) {

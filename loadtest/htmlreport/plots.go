@@ -29,14 +29,17 @@ const savedWidth = 880
 // viewed out of context.
 func renderCharts(plots []plot.Plot, caption string) (all []chart) {
 	for i, p := range plots {
-		one, saved := chart{Full: i == 0 || i == len(plots)-1 && i%2 == 1, Sizes: map[int]template.HTML{}}, p
+		one := chart{Full: i == 0 || i == len(plots)-1 && i%2 == 1, Sizes: map[int]template.HTML{}}
+		saved := p
 		switch p := p.(type) {
 		case plot.Lines:
 			p.Note = caption
-			one.Title, saved = p.Title, p
+			one.Title = p.Title
+			saved = p
 		case plot.Bars:
 			p.Note = caption
-			one.Title, saved = p.Title, p
+			one.Title = p.Title
+			saved = p
 		}
 		widths := []int{360, 552}
 		if one.Full {
@@ -70,7 +73,9 @@ func plotsOfRun(r *result.Result) (all []plot.Plot) {
 				p.Lines = append(p.Lines, plot.Line{Label: s.Label, Points: points})
 			}
 		}
-		if p.Bands, p.Wide = bands(r.Phases, end-begin), len(p.Lines) > 1 && p.Unit == result.Milliseconds; p.Lines != nil {
+		p.Bands = bands(r.Phases, end-begin)
+		p.Wide = len(p.Lines) > 1 && p.Unit == result.Milliseconds
+		if p.Lines != nil {
 			all = append(all, p)
 		}
 	}
@@ -91,7 +96,10 @@ func plotsOfDiff(d *result.Diff) (all []plot.Plot) {
 		all = append(all, p)
 	}
 	for _, group := range byPlot(d.A.Series) {
-		a := group[max(slices.IndexFunc(group, func(s result.Series) bool { f, _ := d.A.Figures.Find(s.Name); return f.Headline != "" }), 0)]
+		a := group[max(slices.IndexFunc(group, func(s result.Series) bool {
+			f, _ := d.A.Figures.Find(s.Name)
+			return f.Headline != ""
+		}), 0)]
 		at := slices.IndexFunc(d.B.Series, func(s result.Series) bool { return s.Name == a.Name && s.Unit == a.Unit })
 		if at < 0 {
 			continue
@@ -99,7 +107,8 @@ func plotsOfDiff(d *result.Diff) (all []plot.Plot) {
 		b := d.B.Series[at]
 		lines := []plot.Line{{Label: "A: " + a.Label, Points: measured(a, d.A.Phases)}, {Label: "B: " + b.Label, Points: measured(b, d.B.Phases)}}
 		p := overTime(a, 0, max(last(lines[0].Points), last(lines[1].Points)))
-		if p.Lines = lines; lines[0].Points != nil && lines[1].Points != nil {
+		p.Lines = lines
+		if lines[0].Points != nil && lines[1].Points != nil {
 			all = append(all, p)
 		}
 	}
@@ -121,7 +130,8 @@ func byPlot(all []result.Series) (groups [][]result.Series) {
 	for _, s := range all {
 		i := slices.IndexFunc(groups, func(g []result.Series) bool { return g[0].Plot == s.Plot })
 		if i < 0 {
-			i, groups = len(groups), append(groups, nil)
+			i = len(groups)
+			groups = append(groups, nil)
 		}
 		groups[i] = append(groups[i], s)
 	}
@@ -199,7 +209,8 @@ func percentiles(latencies []result.Latency) plot.Lines {
 			}
 			line.Points = append(line.Points, [2]float64{x, l.Histogram.Millis(percentile)})
 		}
-		p.Lines, p.X.To = append(p.Lines, line), max(p.X.To, nines)
+		p.Lines = append(p.Lines, line)
+		p.X.To = max(p.X.To, nines)
 	}
 	for i, l := range p.Lines {
 		p.Lines[i].Points = append(l.Points, [2]float64{p.X.To, l.Points[len(l.Points)-1][1]})

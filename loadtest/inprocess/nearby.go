@@ -91,14 +91,16 @@ func (l *nearbyLoad) measure(ctx context.Context, r *NearbyReport) (err error) {
 func (l *nearbyLoad) fill(ctx context.Context, people int) (float64, error) {
 	had := len(l.cells)
 	for i := had; i < people; i++ {
-		city, spread := cities[0], float64(cityMetres)
+		city := cities[0]
+		spread := float64(cityMetres)
 		if i >= l.plan.Users-l.plan.Stadium {
 			spread = 0
 		} else if i >= FewSharers {
 			city = cities[i%l.plan.Cities]
 		}
 		const metresPerDegree = 111_195
-		north, east := l.rand.NormFloat64()*spread/metresPerDegree, l.rand.NormFloat64()*spread/metresPerDegree
+		north := l.rand.NormFloat64() * spread / metresPerDegree
+		east := l.rand.NormFloat64() * spread / metresPerDegree
 		l.cells = append(l.cells, geo.At(geo.Point{Lat: city[0] + north, Lng: city[1] + east/math.Cos(city[0]*math.Pi/180)}, geo.Finest))
 	}
 	used, err := l.cpuOf(ctx, func() error {
@@ -122,7 +124,8 @@ func (l *nearbyLoad) find(ctx context.Context, what string, from, to int) (r Fin
 	shown := l.plan.Progress.Stage(what, l.plan.Finds)
 	before, err := loadtest.OwnUsage()
 	for len(pages) < l.plan.Finds && err == nil && ctx.Err() == nil {
-		viewer, began := from+l.rand.IntN(to-from), time.Now()
+		viewer := from + l.rand.IntN(to-from)
+		began := time.Now()
 		reply, refused := l.call(viewer, &pb.FindNearbyRequest{})
 		if refused != nil {
 			return r, refused
@@ -130,7 +133,8 @@ func (l *nearbyLoad) find(ctx context.Context, what string, from, to int) (r Fin
 		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // The value is clamped to the range.
 		var page []byte
 		page, err = reply.(*pb.FindNearbyResponse).MarshalVT()
-		viewers, pages = append(viewers, viewer), append(pages, page)
+		viewers = append(viewers, viewer)
+		pages = append(pages, page)
 		shown(len(pages))
 	}
 	after, unknown := loadtest.OwnUsage()
@@ -157,7 +161,8 @@ func (l *nearbyLoad) area(person int) geo.Area { return geo.World().PublicArea(l
 
 // check verifies a first page against the users' known locations.
 func (l *nearbyLoad) check(viewer int, page []*pb.NearbyPerson) error {
-	seen, from := map[int]bool{viewer: true}, l.area(viewer)
+	seen := map[int]bool{viewer: true}
+	from := l.area(viewer)
 	for _, p := range page {
 		other, err := strconv.Atoi(strings.TrimPrefix(p.UserId, loadtest.UserPrefix))
 		if err != nil || other < 0 || other >= len(l.cells) || seen[other] {
@@ -187,7 +192,8 @@ func (l *nearbyLoad) check(viewer int, page []*pb.NearbyPerson) error {
 // would for a phone that reports every 15 minutes.
 func (l *nearbyLoad) move(ctx context.Context, r *NearbyReport) error {
 	movers, next := l.movers()
-	if r.Moves = len(movers); r.Moves == 0 {
+	r.Moves = len(movers)
+	if r.Moves == 0 {
 		return errors.New("no user can move between two areas of the smallest size")
 	}
 	say := func() error {
@@ -224,7 +230,8 @@ func (l *nearbyLoad) movers() (movers []int, next []geo.Area) {
 	for _, person := range l.rand.Perm(len(l.cells)) {
 		around := l.cells[person].WithNeighbours()
 		if to := around[1+l.rand.IntN(len(around)-1)]; l.area(person) == around[0] && geo.World().PublicArea(to) == to {
-			movers, next = append(movers, person), append(next, to)
+			movers = append(movers, person)
+			next = append(next, to)
 		}
 		if len(movers) == l.plan.Moves {
 			break

@@ -52,7 +52,8 @@ func Search(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Rep
 		return nil, err
 	}
 	return onServer(ctx, p, version, func(server *server, report *loadtest.Report) (err error) {
-		r, s := &SearchReport{}, &searchLoad{server: server, texts: texts}
+		r := &SearchReport{}
+		s := &searchLoad{server: server, texts: texts}
 		report.Details = r
 		if err := errors.Join(s.createChats(ctx), s.skip(ctx, threeYears), s.measureBurst(ctx, r)); err != nil {
 			return err
@@ -123,7 +124,8 @@ func (s *searchLoad) send(member, chat int, text string) (seq uint64, err error)
 // textOf returns the text of message n. Messages go to the chats round-robin, and each chat gets runs of
 // consecutive log lines.
 func (s *searchLoad) textOf(n int) string {
-	chat, inChat := n%len(s.chats), n/len(s.chats)
+	chat := n % len(s.chats)
+	inChat := n / len(s.chats)
 	run := inChat/runOfLines*len(s.chats) + chat
 	return s.texts[(run*runOfLines+inChat%runOfLines)%len(s.texts)]
 }
@@ -250,7 +252,8 @@ func (s *searchLoad) measureQueries(ctx context.Context, r *SearchReport) error 
 			found := reply.(*pb.SearchMessagesResponse)
 			return len(found.Found), found.Unindexed == 0 && (one.want == anyNumber || len(found.Found) == one.want)
 		})
-		if r.Searches = append(r.Searches, OneSearchReport{one.name, page}); err != nil {
+		r.Searches = append(r.Searches, OneSearchReport{one.name, page})
+		if err != nil {
 			return fmt.Errorf("%s: %w", one.name, err)
 		}
 	}
@@ -264,9 +267,11 @@ func (s *searchLoad) measureQueries(ctx context.Context, r *SearchReport) error 
 
 // count pages through all results for one word and verifies their number and order.
 func (s *searchLoad) count(_ context.Context, r *SearchReport) error {
-	word, counts := s.words[len(s.words)/100], s.counts
+	word := s.words[len(s.words)/100]
+	counts := s.counts
 	req := &pb.SearchMessagesRequest{Filter: &pb.SearchFilter{Words: `"` + word + `"`}, Limit: 50}
-	seen, last := map[[2]uint64]bool{}, s.host.Now().UnixMilli()
+	seen := map[[2]uint64]bool{}
+	last := s.host.Now().UnixMilli()
 	for more := true; more; more = req.Cursor != "" {
 		reply, err := s.callAs(loadtest.UserName(0), req)
 		if err != nil {
@@ -278,11 +283,13 @@ func (s *searchLoad) count(_ context.Context, r *SearchReport) error {
 			if seen[place] || m.At > last {
 				return fmt.Errorf("message %d of conversation %d was returned twice or out of order", m.Seq, m.ConversationId)
 			}
-			seen[place], last = true, m.At
+			seen[place] = true
+			last = m.At
 		}
 		req.Cursor = page.Cursor
 	}
-	if r.Counted = len(seen); r.Counted != counts[word] {
+	r.Counted = len(seen)
+	if r.Counted != counts[word] {
 		return fmt.Errorf("%d messages contain %q, but the search returned %d", counts[word], word, r.Counted)
 	}
 	return nil

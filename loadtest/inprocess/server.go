@@ -116,7 +116,8 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 	}
 	if p.Searches > 0 {
 		s.index, err = storage.OpenScratch(storage.Config{Dir: filepath.Join(s.dir, "index"), FS: store.FS, Logger: log}, s.db)
-		cfg.Index, cfg.IndexPaused = s.index, s.indexHeld.Load
+		cfg.Index = s.index
+		cfg.IndexPaused = s.indexHeld.Load
 	}
 	if err == nil && adjust != nil {
 		err = adjust(&cfg)
@@ -165,7 +166,8 @@ func (s *server) each(ctx context.Context, what string, goroutines, n int, do fu
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var all sync.WaitGroup
-	work, shown := make(chan int), s.plan.Progress.Stage(what, n)
+	work := make(chan int)
+	shown := s.plan.Progress.Stage(what, n)
 	for range goroutines {
 		all.Go(func() {
 			for i := range work {
@@ -190,13 +192,15 @@ func (s *server) pages(ctx context.Context, count, people int, req proto.Message
 	times := hdrhistogram.New(1, time.Minute.Microseconds(), 3)
 	before, unknown := loadtest.OwnUsage()
 	err = s.each(ctx, "reading", 1, count, func(n int) error {
-		began, right := time.Now(), false
+		began := time.Now()
+		right := false
 		reply, err := s.callAs(loadtest.UserName(n*people/count), req)
 		if err != nil {
 			return err
 		}
 		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // The value is clamped to the range.
-		if r.Items, right = check(reply); !right {
+		r.Items, right = check(reply)
+		if !right {
 			return fmt.Errorf("unexpected page contents: %v", reply)
 		}
 		return nil

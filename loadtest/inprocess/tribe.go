@@ -63,7 +63,8 @@ func (t *tribeLoad) create(ctx context.Context, r *TribeReport) error {
 	if err != nil {
 		return err
 	}
-	t.id, t.group = founded.(*pb.CreateTribeResponse).ConversationId, created.(*pb.CreateGroupResponse).ConversationId
+	t.id = founded.(*pb.CreateTribeResponse).ConversationId
+	t.group = created.(*pb.CreateGroupResponse).ConversationId
 	join := func(conversation uint64, people int) func() error {
 		return func() error {
 			return t.each(ctx, "joining", callers, people-1, func(n int) error {
@@ -73,7 +74,8 @@ func (t *tribeLoad) create(ctx context.Context, r *TribeReport) error {
 		}
 	}
 	used, err := t.cpuOf(ctx, join(t.id, t.plan.Members))
-	if r.CPUPerJoin = loadtest.Micros(used) / float64(t.plan.Members); err != nil {
+	r.CPUPerJoin = loadtest.Micros(used) / float64(t.plan.Members)
+	if err != nil {
 		return err
 	}
 	_, err = t.cpuOf(ctx, join(t.group, t.plan.Online))
@@ -124,7 +126,8 @@ func (t *tribeLoad) write(ctx context.Context, r *TribeReport) error {
 			cpu  *float64
 		}{{"messages", t.group, &r.Message.CPU}, {"posts", t.id, &r.Post.CPU}, {"comments", t.thread, &r.CPUPerComment}} {
 			used, err := t.sendMany(ctx, kind.name, kind.to, t.plan.Posts/rounds, func() error { return nil })
-			if *kind.cpu += used / rounds; err != nil {
+			*kind.cpu += used / rounds
+			if err != nil {
 				return err
 			}
 		}
@@ -160,7 +163,8 @@ func (t *tribeLoad) publish(ctx context.Context, r *TribeReport) error {
 			used, err := t.sendMany(ctx, "publishing", kind.to, heardInRound, func() error {
 				return t.everyConn(ctx, fmt.Sprint(sent, " publications"), func(p *fakeConn) bool { return p.publications.Load() == sent })
 			})
-			if kind.cost.CPUPerReceiver += used / rounds / float64(len(t.conns)); err != nil {
+			kind.cost.CPUPerReceiver += used / rounds / float64(len(t.conns))
+			if err != nil {
 				return err
 			}
 		}
@@ -185,7 +189,8 @@ func (t *tribeLoad) discuss(ctx context.Context, r *TribeReport) (err error) {
 	}
 	defer func() { err = errors.Join(err, stop()) }()
 	r.Comments = max(1, int(t.plan.Duration.Minutes()*float64(t.plan.Comments)))
-	began, ended := time.Now(), time.Time{}
+	began := time.Now()
+	ended := time.Time{}
 	used, err := t.cpuOf(ctx, func() error {
 		defer func() { ended = time.Now() }()
 		written := t.each(ctx, "commenting", callers, r.Comments, func(n int) error {

@@ -80,7 +80,9 @@ func (p VirtualPlan) withServer(ctx context.Context, users int, found *virtualCo
 	s := &virtualLoad{plan: p, pairs: users / 2, found: found, population: &virtual.Population{TextBytes: p.Size, InFlight: p.InFlight}}
 	s.server, err = startServer(p.Plan, func(cfg *host.Config) (err error) {
 		s.population.Hub, err = session.NewHub(session.Config{Registry: cfg.Registry, Log: cfg.Log})
-		cfg.Listener, cfg.Online, cfg.MaxLoadedBytes = s.population.Hub, s.population.Hub.Online, p.EntityBytes
+		cfg.Listener = s.population.Hub
+		cfg.Online = s.population.Hub.Online
+		cfg.MaxLoadedBytes = p.EntityBytes
 		return err
 	})
 	if err != nil {
@@ -101,7 +103,8 @@ func (p VirtualPlan) withServer(ctx context.Context, users int, found *virtualCo
 
 // measureSmall takes the baseline measurements.
 func (l *virtualLoad) measureSmall(ctx context.Context) error {
-	p, found := l.plan, l.found
+	p := l.plan
+	found := l.found
 	if err := l.fill(ctx, p.FewSenders, p.FewStored); err != nil {
 		return err
 	}
@@ -124,7 +127,8 @@ func (l *virtualLoad) measureBusy(ctx context.Context) error {
 
 // measureManyUsers measures a server with many users, who are all signed in.
 func (l *virtualLoad) measureManyUsers(ctx context.Context) error {
-	p, found := l.plan, l.found
+	p := l.plan
+	found := l.found
 	if err := l.fill(ctx, p.FewSenders, l.stored+p.FewStored); err != nil { // Loads the senders' conversations.
 		return err
 	}
@@ -172,7 +176,8 @@ func (l *virtualLoad) fixedRound(senders, messages int) virtual.Round {
 // rotatingRound returns a round that cycles through all pairs in random order. Each user sends one burst
 // per turn.
 func (l *virtualLoad) rotatingRound(messages int) virtual.Round {
-	order, burst := rand.Perm(l.pairs), 2*l.plan.InFlight
+	order := rand.Perm(l.pairs)
+	burst := 2 * l.plan.InFlight
 	return virtual.Round{Slots: l.plan.FewSenders / 2, Exchanges: (messages + burst - 1) / burst, Messages: burst, Pair: func(n int) int { return order[n%len(order)] }}
 }
 
@@ -220,7 +225,9 @@ func (l *virtualLoad) measure(ctx context.Context, name string, costs *[]float64
 func pendingGCCost() (time.Duration, error) {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/goal:bytes"}}
 	metrics.Read(heap)
-	now, live, goal := float64(heap[0].Value.Uint64()), float64(heap[1].Value.Uint64()), float64(heap[2].Value.Uint64())
+	now := float64(heap[0].Value.Uint64())
+	live := float64(heap[1].Value.Uint64())
+	goal := float64(heap[2].Value.Uint64())
 	before, unknown := loadtest.OwnUsage()
 	runtime.GC()
 	after, err := loadtest.OwnUsage()

@@ -36,7 +36,8 @@ type virtualCosts struct {
 
 // report adds the metrics to r. It returns an error if entity memory exceeded its limit.
 func (c *virtualCosts) report(r *loadtest.Report) error {
-	p, number := c.plan, func(n int) string { return result.Number(float64(n)) }
+	p := c.plan
+	number := func(n int) string { return result.Number(float64(n)) }
 	compare := func(name, row, few string, small, large []float64) {
 		if len(large) > 0 {
 			r.More.Row(row, result.CPU(name+"_cpu", "CPU per message", mean(large)), result.CPU(name+"_base_cpu", "with "+few, mean(small)),
@@ -64,7 +65,8 @@ func (c *virtualCosts) report(r *loadtest.Report) error {
 }
 
 func (c *virtualCosts) checkBound(r *loadtest.Report) error {
-	bound, most := float64(c.plan.EntityBytes), float64(max(c.mostLoaded, c.entitiesHeap))
+	bound := float64(c.plan.EntityBytes)
+	most := float64(max(c.mostLoaded, c.entitiesHeap))
 	switch {
 	case most > busyAllowance*bound:
 		return exit.Errorf(exit.Missed, "entity memory reached %s, exceeding the limit of %s", result.Bytes.Format(most), result.Bytes.Format(bound))

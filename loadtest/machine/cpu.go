@@ -43,7 +43,9 @@ func ReadTimes() (t Times, err error) {
 	}
 	for n, cpu := range stat.CPU {
 		if allowed == nil || slices.Contains(allowed, uint64(n)) {
-			t.Cores, t.Idle, t.Stolen = t.Cores+1, t.Idle+cpu.Idle+cpu.Iowait, t.Stolen+cpu.Steal
+			t.Cores = t.Cores + 1
+			t.Idle = t.Idle + cpu.Idle + cpu.Iowait
+			t.Stolen = t.Stolen + cpu.Steal
 		}
 	}
 	return t, nil
@@ -93,7 +95,8 @@ func StartedAt(seconds float64) (pid int) {
 		}
 		// A wrapper script can start in the same tick as the server, so prefer the busier process.
 		if at, err := stat.StartTime(); err == nil && math.Abs(at-seconds) < 0.5/ticks && stat.UTime+stat.STime >= most {
-			pid, most = p.PID, stat.UTime+stat.STime
+			pid = p.PID
+			most = stat.UTime + stat.STime
 		}
 	}
 	return pid
@@ -119,7 +122,9 @@ func (u *CPUUsage) Add(before, after *Snapshot, servers []int) {
 		return
 	}
 	seconds := after.times.At.Sub(before.times.At).Seconds()
-	family, load, kernel := after.family(servers)-before.family(servers), 0.0, 0.0
+	family := after.family(servers) - before.family(servers)
+	load := 0.0
+	kernel := 0.0
 	if u.byName == nil {
 		u.byName = map[string]float64{}
 	}

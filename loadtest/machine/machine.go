@@ -117,7 +117,8 @@ func Disk(dir string) (kind string) {
 	longest := 0
 	for _, m := range mounts {
 		if at := strings.TrimSuffix(m.MountPoint, "/") + "/"; strings.HasPrefix(dir+"/", at) && len(at) >= longest {
-			kind, longest = m.FSType, len(at)
+			kind = m.FSType
+			longest = len(at)
 		}
 	}
 	return kind

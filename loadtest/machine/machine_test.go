@@ -43,7 +43,8 @@ func tenSeconds(seconds map[int]uint, stolen float64) *CPUUsage {
 		}}
 	}
 	before, after := snapshot(0), snapshot(10*time.Second)
-	after.times.Idle, after.times.Stolen = 20-stolen, stolen
+	after.times.Idle = 20 - stolen
+	after.times.Stolen = stolen
 	for pid, s := range seconds {
 		p := after.processes[pid]
 		p.UTime += s * ticks

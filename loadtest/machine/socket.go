@@ -30,7 +30,8 @@ func socketBytes(slabinfo string, pageBytes int) (sum float64) {
 		}
 		objects, _ := strconv.ParseFloat(columns[perSlab], 64) // Always numeric.
 		pages, _ := strconv.ParseFloat(columns[slabPages], 64) // Always numeric.
-		sum, found = sum+pages*float64(pageBytes)/objects, found || columns[name] == "TCP"
+		sum = sum + pages*float64(pageBytes)/objects
+		found = found || columns[name] == "TCP"
 	}
 	if !found {
 		return math.NaN()

@@ -173,7 +173,8 @@ func (c *Checker) Withdraw(sender int, n uint64) bool {
 	f.under = false
 	c.senders[sender].sent--
 	c.counts.Sent--
-	if c.outstanding -= int64(len(c.members)); c.hearOwn {
+	c.outstanding -= int64(len(c.members))
+	if c.hearOwn {
 		c.outstanding--
 	}
 	return true
@@ -188,7 +189,8 @@ func (c *Checker) Unacked(sender int, text []byte) iter.Seq[uint64] {
 			if f := c.flight(sender, n); f == nil || f.acked {
 				continue
 			}
-			if c.signer.Write(text, c.number, sender, n); !yield(n) {
+			c.signer.Write(text, c.number, sender, n)
+			if !yield(n) {
 				return
 			}
 		}

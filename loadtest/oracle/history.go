@@ -31,7 +31,9 @@ func (c *HistoryCheck) Message(seq uint64, text []byte) error {
 		return fmt.Errorf("conversation %d: history has message %d of sender %d instead of message %d, at seq %d",
 			a.number, n, from, c.next[from], seq)
 	}
-	c.seq, c.next[from], c.found[from] = seq, n+1, true
+	c.seq = seq
+	c.next[from] = n + 1
+	c.found[from] = true
 	return nil
 }
 

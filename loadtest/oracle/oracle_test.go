@@ -276,7 +276,9 @@ func TestChecker_CountsFaults(t *testing.T) {
 		w := newTestConversation(true)
 		c.does(w)
 		got := w.Finish()
-		got.Sent, got.Acked, got.Delivered = 0, 0, 0
+		got.Sent = 0
+		got.Acked = 0
+		got.Delivered = 0
 		if got != c.want {
 			t.Errorf("%s: %+v, want %+v; %q", c.name, got, c.want, w.Faults())
 		}
@@ -353,7 +355,10 @@ func TestHistoryCheck_MatchesSentMessages(t *testing.T) {
 		log = append(log, m)
 	}
 	w.send(0) // It is unknown whether the server has this one.
-	text := func(m sentMessage) sentMessage { m.text = append([]byte{}, m.text...); return m }
+	text := func(m sentMessage) sentMessage {
+		m.text = append([]byte{}, m.text...)
+		return m
+	}
 	changed := text(log[3])
 	changed.text[0] ^= 1
 	again := text(log[2])
@@ -422,14 +427,18 @@ func TestChecker_WithoutSeqsChecksSenderOrder(t *testing.T) {
 			w.Delivered(2, 1, all[i].text)
 		}
 		got := w.Finish()
-		if got.Sent, got.Acked, got.Delivered = 0, 0, 0; got != c.want {
+		got.Sent = 0
+		got.Acked = 0
+		got.Delivered = 0
+		if got != c.want {
 			t.Errorf("%s: faults = %+v, want %+v", name, got, c.want)
 		}
 	}
 }
 
 func TestChecker_WindowGrowsForOfflineMember(t *testing.T) {
-	a, texts := NewChecker(NewSigner(), Config{Members: 2, Senders: 1, InFlight: 1}), [][]byte{}
+	a := NewChecker(NewSigner(), Config{Members: 2, Senders: 1, InFlight: 1})
+	texts := [][]byte{}
 	for seq := uint64(1); seq <= 100 && a.GrowWindow(0); seq++ {
 		text := make([]byte, MinTextBytes)
 		a.Acked(0, a.Send(0, text, int64(seq)), seq)

@@ -38,11 +38,14 @@ func Time(from, to float64) Axis {
 			step = s
 		}
 	}
-	per, unit := 1.0, "s"
+	per := 1.0
+	unit := "s"
 	if step >= 3600 {
-		per, unit = 3600, "h"
+		per = 3600
+		unit = "h"
 	} else if step >= 60 {
-		per, unit = 60, "min"
+		per = 60
+		unit = "min"
 	}
 	for i := math.Ceil(a.From / step); i*step <= a.To; i++ {
 		a.Ticks = append(a.Ticks, Tick{i * step, fmt.Sprintf("%g %s", i*step/per, unit)})
@@ -76,7 +79,8 @@ func valueAxis(lines []Line, unit result.Unit, mayBeLogarithmic bool) Axis {
 	least, most := maxValue, 0.0
 	for _, l := range lines {
 		for _, p := range l.Points {
-			if most = max(most, min(p[1], maxValue)); p[1] > 0 {
+			most = max(most, min(p[1], maxValue))
+			if p[1] > 0 {
 				least = min(least, max(p[1], minValue))
 			}
 		}
@@ -87,7 +91,8 @@ func valueAxis(lines []Line, unit result.Unit, mayBeLogarithmic bool) Axis {
 			a.To = min(math.Pow(10, e), round(most))
 			a.Ticks = append(a.Ticks, Tick{a.To, label(a.To, string(unit))})
 		}
-		a.From, a.logarithmic = a.Ticks[0].At, true
+		a.From = a.Ticks[0].At
+		a.logarithmic = true
 		return a
 	}
 	if most < minValue {

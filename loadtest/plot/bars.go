@@ -46,7 +46,8 @@ func (b Bars) SVG(width int) []byte {
 	y := c.heading(b.Title, b.Note)
 	inside := c.width - 2*margin + columnGap
 	columns := max(min(int(inside/(minColumn+columnGap)), len(b.Groups)), 1)
-	pitch, bottom := inside/float64(columns), y
+	pitch := inside / float64(columns)
+	bottom := y
 	for i, g := range b.Groups {
 		if i%columns == 0 {
 			y = bottom
@@ -116,7 +117,8 @@ func (b Bar) label(c *canvas, x, y, width float64, unit result.Unit) {
 		c.text(x+width, y, faint, right, "not measured")
 		return
 	}
-	value, spread := unit.Format(b.Value), ""
+	value := unit.Format(b.Value)
+	spread := ""
 	if factor, _ := unit.Scale(b.Value); b.spreads() {
 		spread = result.Number(b.Low/factor) + "–" + result.Number(b.High/factor)
 	}

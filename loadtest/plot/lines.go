@@ -74,12 +74,14 @@ func drawable(lines []Line, width int) []Line {
 	lines = slices.Clone(lines)
 	for i, l := range lines {
 		points := slices.DeleteFunc(slices.Clone(l.Points), func(p [2]float64) bool { return !finite(p[0]) || !finite(p[1]) })
-		if lines[i].Points = points; len(points) <= width {
+		lines[i].Points = points
+		if len(points) <= width {
 			continue
 		}
 		lines[i].Points = nil
 		for part := range slices.Chunk(points, 2*len(points)/width+1) {
-			low, high := slices.MinFunc(part, byValue), slices.MaxFunc(part, byValue)
+			low := slices.MinFunc(part, byValue)
+			high := slices.MaxFunc(part, byValue)
 			if low[0] > high[0] {
 				low, high = high, low
 			}
@@ -96,7 +98,8 @@ func (l Lines) legend(c *canvas, y float64) float64 {
 	y += 4
 	for i, line := range l.Lines {
 		if x+mark+textWidth(line.Label) > c.width-margin {
-			x, y = margin, y+lineHeight
+			x = margin
+			y = y + lineHeight
 		}
 		c.printf(`<rect x="%.1f" y="%.1f" width="13" height="4" rx="2" %s/>`, x, y-6, inks[i%len(inks)].fill())
 		c.text(x+mark, y, ink, "", line.Label)
@@ -143,7 +146,9 @@ func (l Line) draw(c *canvas, f frame, k colour, filled bool) {
 	if len(l.Points) == 0 {
 		return
 	}
-	d, first, last := f.path(l), l.Points[0], l.Points[len(l.Points)-1]
+	d := f.path(l)
+	first := l.Points[0]
+	last := l.Points[len(l.Points)-1]
 	if filled {
 		c.printf(`<path d="%sV%.1fH%.1fZ" fill-opacity=".09" %s/>`+"\n", d, f.bottom, f.atX(first[0]), k.fill())
 	}
@@ -183,7 +188,9 @@ func (l Line) name(c *canvas, f frame, k colour) {
 		if i < 0 {
 			continue
 		}
-		x, y, text := f.atX(t.At), f.atY(l.Points[i][1]), f.y.unit.Format(l.Points[i][1])
+		x := f.atX(t.At)
+		y := f.atY(l.Points[i][1])
+		text := f.y.unit.Format(l.Points[i][1])
 		if x-textWidth(text) < free {
 			continue
 		}

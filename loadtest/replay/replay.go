@@ -103,7 +103,8 @@ func (r *dayReplay) run(ctx context.Context, log string) error {
 	if err != nil {
 		return err
 	}
-	r.began, r.minute = time.Now(), -1
+	r.began = time.Now()
+	r.minute = -1
 	r.Say(fmt.Sprintf("%s is conversation %d", name, r.group))
 	_, err = irc.Read(file, func(l irc.Line) error {
 		if err := r.wait(ctx, l); err != nil {

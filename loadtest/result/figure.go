@@ -100,7 +100,8 @@ type Figures []Figure
 // measurements or division by zero.
 func (all *Figures) Row(row string, figures ...Figure) {
 	for _, f := range figures {
-		if f.Row = row; finite(f.Value) {
+		f.Row = row
+		if finite(f.Value) {
 			*all = append(*all, f)
 		}
 	}
@@ -119,7 +120,8 @@ func (all Figures) Rows() (rows []Figures) {
 	for _, f := range all {
 		i := slices.IndexFunc(rows, func(row Figures) bool { return row[0].Row == f.Row })
 		if i < 0 {
-			i, rows = len(rows), append(rows, nil)
+			i = len(rows)
+			rows = append(rows, nil)
 		}
 		rows[i] = append(rows[i], f)
 	}

@@ -127,7 +127,9 @@ func TestChange_VerdictUsesDirectionAndSize(t *testing.T) {
 func TestDiff_ListsDifferentSettings(t *testing.T) {
 	a, b := run(Count("old", "", 1)), run(Count("new", "", 2))
 	a.Settings, b.Settings = []Setting{{"users", "4"}, {"size", "9"}}, []Setting{{"users", "8"}, {"size", "9"}, {"rate", "5"}}
-	a.Environment, b.Load, b.Warnings = []Setting{{"GOGC", "50"}}, "group", []string{"It was busy."}
+	a.Environment = []Setting{{"GOGC", "50"}}
+	b.Load = "group"
+	b.Warnings = []string{"It was busy."}
 	var text strings.Builder
 	if err := Compare("a", a, "b", b).WriteTable(&text, false); err != nil {
 		t.Fatal(err)

@@ -41,11 +41,13 @@ func (u Unit) Split(value float64) (number, unit string) {
 
 // Scale returns the most readable unit for value, and the factor to divide value by.
 func (u Unit) Scale(value float64) (factor float64, unit string) {
-	factor, unit = 1, string(u)
+	factor = 1
+	unit = string(u)
 	if u == Bytes || u == BytesPerSecond {
 		for _, prefix := range []string{"Ki", "Mi", "Gi", "Ti"} {
 			if math.Abs(value) >= factor*1024 {
-				factor, unit = factor*1024, prefix+string(u)
+				factor = factor * 1024
+				unit = prefix + string(u)
 			}
 		}
 	}
@@ -60,7 +62,8 @@ func Number(value float64) string {
 		const mostDecimals = 4
 		decimals = min(max(2-int(math.Floor(math.Log10(size))), 0), mostDecimals)
 	}
-	text, sign := strconv.FormatFloat(math.Abs(value), 'f', decimals, 64), ""
+	text := strconv.FormatFloat(math.Abs(value), 'f', decimals, 64)
+	sign := ""
 	if value < 0 {
 		sign = "-"
 	}

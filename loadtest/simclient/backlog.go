@@ -24,14 +24,16 @@ func (u *User) GiveUp() (unsent int) {
 			Record(r.Times.Delivered, now-at)
 		}
 	}
-	unsent, u.due = len(u.due), nil
+	unsent = len(u.due)
+	u.due = nil
 	return unsent
 }
 
 // appendDue appends the frames of as many queued messages as the in-flight limit allows. The limit counts
 // acks, not deliveries, so offline recipients do not block the sender.
 func (u *User) appendDue(out []byte) ([]byte, error) {
-	c, n := u.conversation, 0
+	c := u.conversation
+	n := 0
 	for ; n < len(u.due) && u.Ready() && u.unacked < c.config.InFlight && c.Checker.GrowWindow(u.member); n++ {
 		frame, err := u.Next(u.due[n])
 		if err != nil {

@@ -212,12 +212,15 @@ func ServerFrame(b []byte) (op wire.Opcode, payload []byte, size int) {
 	if len(b) < 2 {
 		return 0, nil, 0
 	}
-	head, length := 2, int(b[1])
+	head := 2
+	length := int(b[1])
 	switch {
 	case length == len16 && len(b) >= 4:
-		head, length = 4, int(binary.BigEndian.Uint16(b[2:]))
+		head = 4
+		length = int(binary.BigEndian.Uint16(b[2:]))
 	case length == len64 && len(b) >= 10:
-		head, length = 10, int(binary.BigEndian.Uint64(b[2:]))
+		head = 10
+		length = int(binary.BigEndian.Uint64(b[2:]))
 	case length >= len16:
 		return 0, nil, 0
 	}

@@ -42,7 +42,8 @@ func (Echo) Message(_ string, _ uint64, textBytes int) (*Message, error) {
 	m := &Message{frame: echo.AppendHeader(nil, echo.Message, echo.NumberBytes+textBytes), put: binary.BigEndian.PutUint64}
 	m.frame = append(m.frame, make([]byte, echo.NumberBytes)...)
 	m.frame = append(m.frame, filler(textBytes)...)
-	m.id, m.Text = m.frame[echo.HeadBytes:][:echo.NumberBytes], m.frame[echo.HeadBytes+echo.NumberBytes:]
+	m.id = m.frame[echo.HeadBytes:][:echo.NumberBytes]
+	m.Text = m.frame[echo.HeadBytes+echo.NumberBytes:]
 	return m, nil
 }
 

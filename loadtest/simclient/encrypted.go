@@ -69,7 +69,8 @@ func (m *Message) randomize(n uint64) {
 
 // heardEncrypted checks a message, and queues an Encryption.Ack if another user sent it.
 func (u *User) heardEncrypted(seq uint64, ciphertext []byte, now int64) error {
-	c, text := u.conversation, ciphertext[:min(len(ciphertext), oracle.MinTextBytes)]
+	c := u.conversation
+	text := ciphertext[:min(len(ciphertext), oracle.MinTextBytes)]
 	u.heard(seq, text, now)
 	if _, sender, _, ok := c.config.Signer.Verify(text); !ok || sender == u.member {
 		return nil

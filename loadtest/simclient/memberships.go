@@ -94,7 +94,8 @@ func (u *User) Call(method string, req entity.Message, due int64, times *hdrhist
 	if err != nil {
 		return err
 	}
-	if u.called++; u.calls == nil {
+	u.called++
+	if u.calls == nil {
 		u.calls = map[uint32]call{}
 	}
 	u.calls[id] = call{method, due, times}

@@ -105,7 +105,8 @@ func readReply(b []byte, h Handler) error {
 		h.Pinged()
 		return nil
 	}
-	id, whole := uint32(0), b
+	id := uint32(0)
+	whole := b
 	for len(b) > 0 {
 		f, rest, err := next(b)
 		if err != nil {
@@ -246,7 +247,8 @@ func readLine(b []byte, h Handler) error {
 	if !ok {
 		return readWholeLine(b, h)
 	}
-	id, rest := uint32(digits(rest)), bytes.TrimLeft(rest, "0123456789")
+	id := uint32(digits(rest))
+	rest = bytes.TrimLeft(rest, "0123456789")
 	if !bytes.HasPrefix(rest, []byte(`,"rpc":`)) {
 		return readWholeLine(b, h)
 	}

@@ -40,7 +40,9 @@ func (u *User) Recovered() bool { return u.recovered }
 // unacknowledged messages.
 func (u *User) Disconnected() {
 	u.Script = slices.DeleteFunc(u.Script, func(s Step) bool { return s.Once })
-	u.greeted, u.answered, u.out = false, 0, u.out[:0]
+	u.greeted = false
+	u.answered = 0
+	u.out = u.out[:0]
 	for _, membership := range u.Memberships() {
 		membership.recovered = false
 	}
@@ -48,7 +50,8 @@ func (u *User) Disconnected() {
 
 // resendUnacked queues the unacknowledged messages again, in order and with their original request IDs.
 func (u *User) resendUnacked() {
-	if u.AddSlots(0); u.message == nil {
+	u.AddSlots(0)
+	if u.message == nil {
 		return
 	}
 	for n := range u.conversation.Checker.Unacked(u.member, u.message.Text) {

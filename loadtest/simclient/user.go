@@ -77,7 +77,8 @@ type Conversation struct {
 
 // NewConversation returns the nth conversation of a run, with one user per name.
 func NewConversation(r *Config, n int, names []string) *Conversation {
-	c, places := &Conversation{config: r, number: n}, r.InFlight
+	c := &Conversation{config: r, number: n}
+	places := r.InFlight
 	if r.Open {
 		places = 1 // The checker grows its window on demand.
 	}
@@ -401,7 +402,8 @@ func (u *User) Received(channel []byte, seq uint64, text []byte) error {
 
 func (u *User) heard(seq uint64, text []byte, now int64) {
 	c := u.conversation
-	if u.seq = seq; text == nil {
+	u.seq = seq
+	if text == nil {
 		c.Checker.Passed(u.member, seq)
 		return
 	}

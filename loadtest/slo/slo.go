@@ -127,7 +127,8 @@ func names(all result.Figures) string {
 }
 
 func (t Term) holds(f result.Figure) (bool, error) {
-	bound, own := t.bound, units[string(f.Unit)]
+	bound := t.bound
+	own := units[string(f.Unit)]
 	switch {
 	case t.unit == "" && t.bound != 0 && own.of == result.Seconds: // A duration without a unit is ambiguous.
 		return false, exit.Errorf(exit.Usage, "%s needs a unit, as in %s%s", t.text, t.text, f.Unit)

@@ -58,10 +58,12 @@ func TestParse_RejectsLatencyWithoutUnit(t *testing.T) {
 func TestHighest_FindsRate(t *testing.T) {
 	const most = 1_000_000
 	for _, limit := range []int{0, 1, 7, 999, 1000, 1001, 54_321, most - 1, most} {
-		seen, runs := map[int]bool{}, 0
+		seen := map[int]bool{}
+		runs := 0
 		held, missed, err := Highest(1000, most, func(rate int) (bool, error) {
 			again := seen[rate]
-			seen[rate], runs = true, runs+1
+			seen[rate] = true
+			runs = runs + 1
 			return again && rate <= limit, nil // Each first run has a hiccup.
 		})
 		if err != nil || held > limit || held < limit-limit/precision || (missed <= limit) != (limit == most) || runs > 40 {

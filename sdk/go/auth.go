@@ -77,7 +77,8 @@ func (a *Auth) SignIn(ctx context.Context, name, password string) (*api.FinishSi
 // SendCode sends a code to the email address or phone number in req.To. It fills in the installation.
 // If the response has ProofOfWork, no code was sent: solve the challenge, and call again with the solution.
 func (a *Auth) SendCode(ctx context.Context, req *api.SendCodeRequest) (*api.SendCodeResponse, error) {
-	request, resp := &api.SendCodeRequest{Installation: a.Installation()}, &api.SendCodeResponse{}
+	request := &api.SendCodeRequest{Installation: a.Installation()}
+	resp := &api.SendCodeResponse{}
 	proto.Merge(request, req)
 	return resp, a.call(ctx, api.SignInSendCode.Name, request, resp)
 }
@@ -90,7 +91,8 @@ func (a *Auth) VerifyCode(ctx context.Context, challenge, code string) (*api.Fin
 // Finish calls SignIn.Finish, and stores the session. It fills in the installation. If the response has no tokens, it
 // describes the next step, such as a second factor.
 func (a *Auth) Finish(ctx context.Context, req *api.FinishSignInRequest) (*api.FinishSignInResponse, error) {
-	request, resp := &api.FinishSignInRequest{Installation: a.Installation(), RequestId: rand.Text()}, &api.FinishSignInResponse{}
+	request := &api.FinishSignInRequest{Installation: a.Installation(), RequestId: rand.Text()}
+	resp := &api.FinishSignInResponse{}
 	proto.Merge(request, req)
 	if err := a.call(ctx, api.SignInFinish.Name, request, resp); err != nil || resp.GetTokens() == nil {
 		return resp, err

@@ -132,7 +132,8 @@ func (c *Client) expire() {
 		changed := ch.expire(now)
 		if last := ch.lastMessage(); last != nil {
 			if preview := (messageLog{messages: []*Message{last}}); preview.expire(now) {
-				changed, ch.editState().Last = true, nil
+				changed = true
+				ch.editState().Last = nil
 				if rest := slices.Concat(ch.messages, preview.messages); len(rest) > 0 {
 					ch.dialog.State.Last = rest[len(rest)-1].event()
 				}
@@ -183,9 +184,12 @@ func (ch *chat) applyLive(e Event, me string) bool {
 	if m == nil {
 		return e.By != me // Sending an invisible message moves the read marker.
 	}
-	state.Last, state.Deleted = m.event(), false
+	state.Last = m.event()
+	state.Deleted = false
 	if e.By == me {
-		state.Read, state.Unread, state.Mentions = e.Seq, 0, 0
+		state.Read = e.Seq
+		state.Unread = 0
+		state.Mentions = 0
 		return ch.dialog.GetInfo().GetSlowModeSeconds() == 0 && !state.RequestPending
 	}
 	state.Unread = min(state.Unread+1, maxUnread)
@@ -199,7 +203,8 @@ func (ch *chat) applyUnsentRead() {
 		return
 	}
 	state := ch.editState()
-	if state.Read = ch.unsentRead; state.Read >= ch.floor {
+	state.Read = ch.unsentRead
+	if state.Read >= ch.floor {
 		state.Unread = uint32(len(ch.after(state.Read)))
 		state.Mentions = min(state.Mentions, state.Unread)
 	}

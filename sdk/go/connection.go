@@ -60,7 +60,8 @@ func (c *Client) stayConnected() {
 		if !e.Retryable && e.Code != lastCode {
 			c.report(e)
 		}
-		if lastCode = e.Code; e.Code == CodeUnauthorized {
+		lastCode = e.Code
+		if e.Code == CodeUnauthorized {
 			c.stop(SignedOut)
 		}
 	}
@@ -93,7 +94,9 @@ func (c *Client) connect(token string, known *map[string]transport.Position) (sy
 	claims, _ := parseClaims(token) // Client.token has checked it.
 	c.mu.Lock()
 	if c.owner == claims.identity {
-		c.conn, c.connErr, c.disconnect = conn, nil, cancel
+		c.conn = conn
+		c.connErr = nil
+		c.disconnect = cancel
 		c.setStatus(Syncing)
 	} else {
 		cancel()
@@ -113,7 +116,8 @@ func (c *Client) connect(token string, known *map[string]transport.Position) (sy
 	}
 	cancel()
 	c.mu.Lock()
-	synced, c.conn = c.status == Online, nil
+	synced = c.status == Online
+	c.conn = nil
 	c.setStatus(Connecting)
 	c.mu.Unlock()
 	conn.Close()
@@ -167,7 +171,8 @@ func (s *session) refreshTokens(ctx context.Context, token string) {
 func (s *session) updateSubscriptions(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	wanted, active := s.wantedChannels(), s.conn.Positions()
+	wanted := s.wantedChannels()
+	active := s.conn.Positions()
 	for channel := range s.explicit {
 		if wanted[channel] {
 			continue
@@ -205,7 +210,8 @@ func (s *session) wantedChannels() map[string]bool {
 		}
 	}
 	for id, ch := range s.chats {
-		channel, large := chatChannel+strconv.FormatUint(id, 10), ch.dialog.GetInfo().GetLarge()
+		channel := chatChannel + strconv.FormatUint(id, 10)
+		large := ch.dialog.GetInfo().GetLarge()
 		if large && s.views[id] != nil || !large && s.explicit[channel] { // A chat that became small must stay subscribed.
 			wanted[channel] = true
 		}

@@ -65,7 +65,8 @@ func toError(err error) *Error {
 	}
 	if from, ok := errors.AsType[*transport.Error](err); ok && from.Code != "" {
 		e := newError(Code(from.Code), "%w", from)
-		e.Reason, e.Params = from.Reason, from.Params
+		e.Reason = from.Reason
+		e.Params = from.Params
 		return e
 	}
 	return newError(CodeOffline, "%w", err)

@@ -171,7 +171,8 @@ func (c *Client) setTyping(e Event, typing bool) {
 	if _, was := v.typing[e.By]; was != typing {
 		v.typingChanged.notify()
 	}
-	if delete(v.typing, e.By); typing {
+	delete(v.typing, e.By)
+	if typing {
 		v.typing[e.By] = time.Now()
 	}
 }

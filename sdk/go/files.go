@@ -181,7 +181,8 @@ func (c *Client) transfer(ctx context.Context, offset *int64, attempt func(ctx c
 			}))
 		})
 		if *offset > reached {
-			failures, reached = 0, *offset
+			failures = 0
+			reached = *offset
 		}
 		if !isRetryable(err) || failures == maxTransferFailures {
 			return err

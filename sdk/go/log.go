@@ -113,7 +113,8 @@ func (l *messageLog) prepend(chatID uint64, page *api.HistoryResponse) {
 			older = append(older, m)
 		}
 	}
-	l.messages, l.floor = append(older, l.messages...), 0
+	l.messages = append(older, l.messages...)
+	l.floor = 0
 	if page.MoreBefore && len(page.Events) > 0 {
 		l.floor = decodeEvent(chatID, page.Events[0]).firstSeq() - 1
 	}

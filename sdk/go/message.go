@@ -59,7 +59,8 @@ func (m Message) withDetails(body *api.MessageSent) *Message {
 // withQuote returns a copy of a reply with another quote, or with none if quote is nil.
 func (m Message) withQuote(quote *api.MessageSent) *Message {
 	body := proto.CloneOf(m.Details)
-	if body.Replied = proto.CloneOf(quote); quote == nil {
+	body.Replied = proto.CloneOf(quote)
+	if quote == nil {
 		body.RepliedBy = ""
 	} else {
 		body.Replied.Replied = nil // A nested quote would outlive its message.

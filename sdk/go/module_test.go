@@ -74,7 +74,8 @@ func TestModule_WorksInEmptyProject(t *testing.T) {
 
 func TestSend_RefusesPlaintextToEncryptedChat(t *testing.T) {
 	url, token := startServer(t)
-	ctx, c := testContext(t), openOnline(t, url, token("ann"))
+	ctx := testContext(t)
+	c := openOnline(t, url, token("ann"))
 	group, err := Call(ctx, c, api.GroupsCreate, &api.CreateGroupRequest{Name: "Secret", Encrypted: true})
 	must(t, err)
 	check := func(what string, err error) {
@@ -99,7 +100,8 @@ func TestSend_RefusesPlaintextToEncryptedChat(t *testing.T) {
 
 // startServer starts the binary in TEST_KITH_BIN.
 func startServer(t *testing.T) (url string, token func(user string) string) {
-	binary, dir := os.Getenv("TEST_KITH_BIN"), t.TempDir()
+	binary := os.Getenv("TEST_KITH_BIN")
+	dir := t.TempDir()
 	if binary == "" {
 		t.Skip("TEST_KITH_BIN is not set; run make test")
 	}

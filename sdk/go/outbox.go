@@ -145,7 +145,8 @@ func (c *Client) enqueue(method api.MethodInfo, req proto.Message, file *upload)
 	}
 	c.mu.Lock()
 	q := &queued{ID: id, Order: c.nextOrder(), Owner: c.owner, Method: method, QueuedAt: c.opts.Now(), Upload: file, request: req}
-	existing, full := c.findItem(id), len(c.outbox) >= c.opts.MaxOutbox
+	existing := c.findItem(id)
+	full := len(c.outbox) >= c.opts.MaxOutbox
 	c.mu.Unlock()
 	switch {
 	case existing != nil && proto.Equal(existing.request, req):

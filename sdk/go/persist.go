@@ -99,12 +99,14 @@ func (c *Client) write(values map[string][]byte, withCache bool) error {
 	}
 	for key := range c.unsaved {
 		if withCache || !strings.HasPrefix(key, cachePrefix) {
-			batch[key], taken[key] = c.encodeKey(key), true
+			batch[key] = c.encodeKey(key)
+			taken[key] = true
 			delete(c.unsaved, key)
 		}
 	}
 	c.mu.Unlock()
-	if maps.Copy(batch, values); len(batch) == 0 {
+	maps.Copy(batch, values)
+	if len(batch) == 0 {
 		return nil
 	}
 	if err := c.store.Write(batch); err != nil {
@@ -156,7 +158,8 @@ func (c *Client) load() error {
 	if file, ok := c.opts.Storage.(interface{ Corruption() error }); ok {
 		c.report(storageError(file.Corruption()))
 	}
-	hasOwner, cacheOK := decode(values[ownerKey], &c.owner), true
+	hasOwner := decode(values[ownerKey], &c.owner)
+	cacheOK := true
 	setAside := map[string][]byte{}
 	for key, value := range values {
 		switch {
@@ -164,7 +167,8 @@ func (c *Client) load() error {
 			cacheOK = cacheOK && hasOwner && decode(value, &c.cursor)
 		case strings.HasPrefix(key, chatPrefix):
 			ch := decodeChat(value)
-			if cacheOK = cacheOK && ch != nil && values[cursorKey] != nil; cacheOK {
+			cacheOK = cacheOK && ch != nil && values[cursorKey] != nil
+			if cacheOK {
 				c.chats[ch.dialog.ConversationId] = ch
 			}
 		case strings.HasPrefix(key, outboxPrefix):
@@ -215,7 +219,8 @@ func decodeChat(value []byte) *chat {
 	for _, e := range synced.Events {
 		ch.apply(decodeEvent(ch.dialog.ConversationId, e))
 	}
-	ch.floor, ch.through = r.Floor, synced.Through
+	ch.floor = r.Floor
+	ch.through = synced.Through
 	return ch
 }
 
@@ -236,7 +241,8 @@ func decodeItem(value []byte) *queued {
 	if err != nil {
 		return nil
 	}
-	if r.Item.request = messageType.New().Interface(); proto.Unmarshal(r.Request, r.Item.request) != nil {
+	r.Item.request = messageType.New().Interface()
+	if proto.Unmarshal(r.Request, r.Item.request) != nil {
 		return nil
 	}
 	return r.Item

@@ -42,7 +42,8 @@ func (s *MemoryStorage) Write(changes map[string][]byte) error {
 		s.values = map[string][]byte{}
 	}
 	for key, value := range changes {
-		if s.values[key] = value; value == nil {
+		s.values[key] = value
+		if value == nil {
 			delete(s.values, key)
 		}
 	}

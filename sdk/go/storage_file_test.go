@@ -23,7 +23,8 @@ func TestFileStorage_SurvivesDamageToAnyPage(t *testing.T) {
 	intact, err := os.ReadFile(path)
 	must(t, err)
 	for start := 0; start < len(intact); start += pageSize {
-		damaged, path := bytes.Clone(intact), fmt.Sprint(path, start)
+		damaged := bytes.Clone(intact)
+		path := fmt.Sprint(path, start)
 		copy(damaged[start:], bytes.Repeat([]byte{0xA5}, pageSize))
 		must(t, os.WriteFile(path, damaged, 0o600))
 		s, err := OpenFileStorage(path)

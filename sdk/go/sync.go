@@ -35,22 +35,26 @@ func (c *Client) sync(ctx context.Context) error {
 	defer func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.syncing, c.duringSync = false, nil
+		c.syncing = false
+		c.duringSync = nil
 	}()
 	// An interrupted sync ends at the time when it began, so another must follow it.
 	for resumed := cursor.Partial; ; {
 		page, err := Call(ctx, c, api.DialogsSync, &api.SyncRequest{Token: cursor.Token, Events: syncEvents, People: true})
 		if err != nil && toError(err).Reason == "invalid_sync_token" && cursor.Token != "" {
-			page, err = &api.SyncResponse{Reset_: true, More: true}, nil
+			page = &api.SyncResponse{Reset_: true, More: true}
+			err = nil
 		}
 		if err != nil {
 			return err
 		}
 		done := !page.More && !resumed
-		if c.applyPage(ctx, page, done); done {
+		c.applyPage(ctx, page, done)
+		if done {
 			return markerErr
 		}
-		cursor.Token, resumed = page.Token, resumed && page.More
+		cursor.Token = page.Token
+		resumed = resumed && page.More
 	}
 }
 
@@ -123,7 +127,8 @@ func (c *Client) applyChange(change *api.SyncedDialog, names map[string]string) 
 		ch.remove(seq, seq)
 	}
 	if ch.dialog.GetInfo().GetType() == api.Conversation_TRIBE { // Access to posts can change, so they must not be cached.
-		ch.messages, ch.floor = nil, 0
+		ch.messages = nil
+		ch.floor = 0
 	}
 	ch.applyUnsentRead()
 	c.chatChanged(id)

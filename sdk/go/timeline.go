@@ -100,7 +100,8 @@ func (t *Timeline) Close() {
 		return
 	}
 	t.cancel()
-	if t.view.timelines--; t.view.timelines == 0 {
+	t.view.timelines--
+	if t.view.timelines == 0 {
 		delete(c.views, t.chatID)
 		c.chatChanged(t.chatID)
 		c.needSubscribe.fire()
@@ -178,7 +179,9 @@ func (c *Client) loadOlder(ctx context.Context, chatID uint64) error {
 	for range maxHistoryAttempts {
 		c.mu.Lock()
 		log := c.logOf(chatID)
-		floor, version, room := log.floor, log.version, maxOpenMessages-len(log.messages)
+		floor := log.floor
+		version := log.version
+		room := maxOpenMessages - len(log.messages)
 		c.mu.Unlock()
 		if floor == 0 {
 			return nil

@@ -142,7 +142,8 @@ func (c *Client) restoreOutbox(stored map[string][]byte) {
 	slices.SortFunc(items, compareItems)
 	c.outbox = append(items, c.outbox...)
 	for i, q := range c.outbox {
-		q.Order, q.Owner = uint64(i+1), c.owner
+		q.Order = uint64(i + 1)
+		q.Owner = c.owner
 		c.markUnsaved(outboxPrefix + q.ID)
 	}
 	c.outboxChanged.notify()
@@ -151,7 +152,8 @@ func (c *Client) restoreOutbox(stored map[string][]byte) {
 // dropUser disconnects, and deletes the cache and the outbox. c.store and c.mu must be held.
 func (c *Client) dropUser() {
 	c.disconnect()
-	c.owner, c.outbox = identity{}, nil
+	c.owner = identity{}
+	c.outbox = nil
 	c.dropCache()
 	c.outboxChanged.notify()
 	c.store.stale = []string{ownerKey, cachePrefix, outboxPrefix, corruptPrefix}

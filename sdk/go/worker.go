@@ -35,7 +35,8 @@ func (c *Client) work(ctx context.Context, t trigger, pause time.Duration, task 
 		}
 		err := task(ctx)
 		if err == nil {
-			failures, reported = 0, false
+			failures = 0
+			reported = false
 			sleep(ctx, pause)
 			continue
 		}

@@ -53,7 +53,8 @@ func (fs FS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 	}
 	f := &file{File: raw, writeErr: ErrOverwrite}
 	var h header
-	if h, f.readErr = readHeader(raw); f.readErr != nil {
+	h, f.readErr = readHeader(raw)
+	if f.readErr != nil {
 		return f, nil
 	}
 	if f.block, err = h.cipher(fs.Keys); err != nil {

@@ -84,7 +84,8 @@ func TestFS_ReadsAtEveryOffset(t *testing.T) {
 
 // Existing stores depend on this format, so the test uses none of the package's constants.
 func TestFS_KeepsFileFormat(t *testing.T) {
-	raw, key := encryptedSample(t), testKeys.Active()
+	raw := encryptedSample(t)
+	key := testKeys.Active()
 	derived, err := hkdf.Key(sha256.New, key.Secret, raw[:44], "kith store file", 48)
 	must(t, err)
 	if got, want := fmt.Sprintf("%s %x %x", raw[:4], raw[4:8], raw[44:60]), fmt.Sprintf("KEF1 %v %x", key.ID, derived[32:]); got != want {
@@ -92,13 +93,15 @@ func TestFS_KeepsFileFormat(t *testing.T) {
 	}
 	block, err := aes.NewCipher(derived[:32])
 	must(t, err)
-	if cipher.NewCTR(block, make([]byte, 16)).XORKeyStream(raw[64:], raw[64:]); !bytes.Equal(raw[64:], sample) {
+	cipher.NewCTR(block, make([]byte, 16)).XORKeyStream(raw[64:], raw[64:])
+	if !bytes.Equal(raw[64:], sample) {
 		t.Error("the content is not AES-256-CTR with a counter that starts at 0")
 	}
 }
 
 func TestFS_TellsDamagedHeaderFromUnknownKey(t *testing.T) {
-	disk, raw := vfs.NewMem(), encryptedSample(t)[:HeaderBytes+1]
+	disk := vfs.NewMem()
+	raw := encryptedSample(t)[:HeaderBytes+1]
 	create(t, disk, "file", raw)
 	if _, err := read(FS{disk, keyring.InMemory()}, "file"); !errors.Is(err, keyring.ErrUnknownKey) {
 		t.Errorf("another keyring: %v, want ErrUnknownKey", err)
@@ -119,7 +122,8 @@ func TestFS_TellsDamagedHeaderFromUnknownKey(t *testing.T) {
 }
 
 func TestFS_HeaderSurvivesPowerCut(t *testing.T) {
-	disk, rng := vfs.NewCrashableMem(), rand.New(rand.NewPCG(1, 2))
+	disk := vfs.NewCrashableMem()
+	rng := rand.New(rand.NewPCG(1, 2))
 	create(t, FS{disk, testKeys}, "file", sample)
 	dir, err := disk.OpenDir("")
 	must(t, err)
@@ -168,7 +172,8 @@ func TestFS_NeverReusesKeystream(t *testing.T) {
 	_, err = reused.Write(bytes.Clone(sample[:100]))
 	must(t, errors.Join(err, reused.Close()))
 	after, err := read(fs.FS, "new")
-	if must(t, err); len(after) != HeaderBytes+100 || bytes.Contains(before, after[HeaderBytes:]) {
+	must(t, err)
+	if len(after) != HeaderBytes+100 || bytes.Contains(before, after[HeaderBytes:]) {
 		t.Errorf("the reused file has %d bytes or the old keystream, want %d new bytes", len(after), HeaderBytes+100)
 	}
 }

@@ -67,7 +67,8 @@ func (h FileHolder) read() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the key file: %w", err)
 	}
-	if text = bytes.TrimSpace(text); len(text) < keyBytes {
+	text = bytes.TrimSpace(text)
+	if len(text) < keyBytes {
 		return nil, fmt.Errorf("the key file %s must contain at least %d random bytes", h, keyBytes)
 	}
 	return text, nil
@@ -96,7 +97,9 @@ func (h commandHolder) Unwrap(ctx context.Context, wrapped []byte) ([]byte, erro
 func (h commandHolder) run(ctx context.Context, action string, input []byte) ([]byte, error) {
 	var output limitedBuffer
 	cmd := exec.CommandContext(ctx, h[0], append(slices.Clone(h[1:]), action)...)
-	cmd.Stdin, cmd.Stdout, cmd.WaitDelay = bytes.NewReader(input), &output, commandWaitDelay
+	cmd.Stdin = bytes.NewReader(input)
+	cmd.Stdout = &output
+	cmd.WaitDelay = commandWaitDelay
 	if err := cmd.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return nil, fmt.Errorf("run %s %s: %w", h[0], action, cmp.Or(ctx.Err(), err))
 	}

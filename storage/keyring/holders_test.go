@@ -59,7 +59,8 @@ func TestTransitHolder(t *testing.T) {
 		return path
 	}
 	ca := write(string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
-	address, token := server.URL+"/v1/transit/", write("right\n")
+	address := server.URL + "/v1/transit/"
+	token := write("right\n")
 
 	wantCreate(t, transitHolder{Transit: address, Key: "kith", TokenFile: token, CAFile: ca}, "<nil>")
 	wantCreate(t, transitHolder{Transit: address, Key: "kith", TokenFile: write("wrong"), CAFile: ca}, "403 Forbidden: permission denied")

@@ -46,9 +46,13 @@ func (h hangingHolder) Unwrap(ctx context.Context, _ []byte) ([]byte, error) {
 }
 
 func TestOpen_NeedsTwoOfThreeHolders(t *testing.T) {
-	dir, a, b, c := t.TempDir(), newFileHolder(t), newFileHolder(t), newFileHolder(t)
+	dir := t.TempDir()
+	a := newFileHolder(t)
+	b := newFileHolder(t)
+	c := newFileHolder(t)
 	created := must(Create(t.Context(), dir, Holders{2, map[string]Holder{"a": a, "b": b, "c": c}}))
-	wrongShare, hanging := fixedHolder(must(shareID(7).MarshalBinary())), hangingHolder{stopped: make(chan error, 1)}
+	wrongShare := fixedHolder(must(shareID(7).MarshalBinary()))
+	hanging := hangingHolder{stopped: make(chan error, 1)}
 
 	for _, holders := range []map[string]Holder{
 		{"a": a, "b": b}, {"a": a, "b": wrongShare, "c": c}, {"a": hanging, "b": b, "c": c}, {"renamed": c, "other": a},
@@ -80,7 +84,8 @@ func TestOpen_NeedsTwoOfThreeHolders(t *testing.T) {
 }
 
 func TestOpen_UsesTheNewestValidCopy(t *testing.T) {
-	dir, holders := t.TempDir(), only(newFileHolder(t))
+	dir := t.TempDir()
+	holders := only(newFileHolder(t))
 	k := must(Create(t.Context(), dir, holders))
 	first, second := filepath.Join(dir, FileName), filepath.Join(dir, CopyName)
 	outdated := must(os.ReadFile(first))
@@ -94,7 +99,8 @@ func TestOpen_UsesTheNewestValidCopy(t *testing.T) {
 			if !slices.Equal(opened.IDs(), k.IDs()) || copiesMatch(dir) {
 				t.Fatalf("keys = %v, want %v and unchanged files", opened.IDs(), k.IDs())
 			}
-			if wantErr(t, opened.Repair(), nil); !copiesMatch(dir) {
+			wantErr(t, opened.Repair(), nil)
+			if !copiesMatch(dir) {
 				t.Fatal("the copies differ after Repair")
 			}
 		}
@@ -110,7 +116,10 @@ func TestOpen_UsesTheNewestValidCopy(t *testing.T) {
 }
 
 func TestRewrap_TestsTheNewHoldersFirst(t *testing.T) {
-	dir, backup, old, next := t.TempDir(), t.TempDir(), only(newFileHolder(t)), only(newFileHolder(t))
+	dir := t.TempDir()
+	backup := t.TempDir()
+	old := only(newFileHolder(t))
+	next := only(newFileHolder(t))
 	k := must(Create(t.Context(), dir, old))
 	wantErr(t, k.SaveTo(backup), nil)
 
@@ -119,7 +128,8 @@ func TestRewrap_TestsTheNewHoldersFirst(t *testing.T) {
 
 	wantErr(t, k.Rewrap(t.Context(), next), nil)
 	wantErr(t, k.Probe(t.Context(), old)["a"], ErrWrongKey)
-	current, saved := must(Open(t.Context(), dir, next)), must(Open(t.Context(), backup, old))
+	current := must(Open(t.Context(), dir, next))
+	saved := must(Open(t.Context(), backup, old))
 	if current.RootID() == saved.RootID() || bytes.Equal(current.Active().Secret, saved.Active().Secret) {
 		t.Error("want a new root key and a new data key")
 	}
@@ -127,7 +137,8 @@ func TestRewrap_TestsTheNewHoldersFirst(t *testing.T) {
 
 func TestRotate_UsesNoKeyBeforeItIsDurable(t *testing.T) {
 	dir := t.TempDir()
-	k, second := must(Create(t.Context(), dir, only(newFileHolder(t)))), filepath.Join(dir, CopyName)
+	k := must(Create(t.Context(), dir, only(newFileHolder(t))))
+	second := filepath.Join(dir, CopyName)
 	wantErr(t, errors.Join(os.Remove(second), os.Mkdir(second, 0o700)), nil)
 	if err := k.Rotate(); err == nil || len(k.IDs()) != 1 {
 		t.Errorf("Rotate = %v with keys %v, want an error and one key", err, k.IDs())
@@ -135,7 +146,9 @@ func TestRotate_UsesNoKeyBeforeItIsDurable(t *testing.T) {
 }
 
 func TestSecret_SurvivesRotationOnlyIfResealed(t *testing.T) {
-	k, resealed, stale := InMemory(), filepath.Join(t.TempDir(), "a"), filepath.Join(t.TempDir(), "b")
+	k := InMemory()
+	resealed := filepath.Join(t.TempDir(), "a")
+	stale := filepath.Join(t.TempDir(), "b")
 	wantErr(t, errors.Join(k.MakeSecret(resealed, []byte("canary")), k.MakeSecret(stale, []byte("canary"))), nil)
 	wantErr(t, errors.Join(k.Rotate(), k.ResealSecret(resealed), k.DropOldKeys()), nil)
 

@@ -89,7 +89,8 @@ func splitNewRoot(ctx context.Context, holders Holders) (root []byte, s sharing,
 		wrapCtx, cancel := context.WithTimeout(ctx, holderTimeout)
 		wrapped, err := holders.ByName[name].Wrap(wrapCtx, must(dealer.ShareWithID(shareID(i)).Value.MarshalBinary()))
 		cancel()
-		if s.Shares = append(s.Shares, wrappedShare{name, wrapped}); err == nil {
+		s.Shares = append(s.Shares, wrappedShare{name, wrapped})
+		if err == nil {
 			_, err = s.unwrap(ctx, holders.ByName[name], i)
 		}
 		if err != nil {
@@ -137,10 +138,12 @@ func (s sharing) collect(ctx context.Context, holders Holders, enough int) (map[
 	for name, holder := range holders.ByName {
 		go func() { answers <- s.ask(ctx, name, holder) }()
 	}
-	shares, results := map[int]secretsharing.Share{}, map[string]error{}
+	shares := map[int]secretsharing.Share{}
+	results := map[string]error{}
 	for len(results) < len(holders.ByName) && len(shares) < enough {
 		a := <-answers
-		if results[a.holder] = a.err; a.err == nil {
+		results[a.holder] = a.err
+		if a.err == nil {
 			shares[a.index] = a.share
 		}
 	}

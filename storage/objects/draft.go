@@ -77,7 +77,8 @@ func (d *Draft) ReadAt(p []byte, at int64) (n int, err error) {
 		if err := d.readSectors(batch[:roundUp(skip+count, sectorBytes)], at-skip); err != nil {
 			return n, err
 		}
-		n, at = n+copy(p[n:], batch[skip:skip+count]), at+count
+		n = n + copy(p[n:], batch[skip:skip+count])
+		at = at + count
 	}
 	return n, nil
 }
@@ -92,7 +93,8 @@ func (d *Draft) WriteAt(p []byte, at int64) (n int, err error) {
 		if err := d.writeBatch(p[n:n+count], at); err != nil {
 			return n, err
 		}
-		n, at = n+count, at+int64(count)
+		n = n + count
+		at = at + int64(count)
 		d.size = max(d.size, at)
 	}
 	return n, nil
@@ -130,7 +132,8 @@ func (d *Draft) writeBatch(p []byte, at int64) (err error) {
 	}
 	batch := batches.Get().(*[batchBytes]byte)
 	defer batches.Put(batch)
-	start, end := at-at%sectorBytes, at+int64(len(p))
+	start := at - at%sectorBytes
+	end := at + int64(len(p))
 	sectors := batch[:roundUp(end, sectorBytes)-start]
 	last := sectors[len(sectors)-sectorBytes:]
 	clear(last) // The padding must not contain another file's data.

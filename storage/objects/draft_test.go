@@ -35,9 +35,12 @@ func editDraft(t *testing.T, path string, key objects.Key, want, p []byte, at in
 
 func TestDraft_SupportsAppendOverwriteAndTruncate(t *testing.T) {
 	for _, key := range []objects.Key{nil, objects.NewKey()} {
-		path, random, want := filepath.Join(t.TempDir(), "draft"), rand.New(rand.NewPCG(1, 2)), []byte{}
+		path := filepath.Join(t.TempDir(), "draft")
+		random := rand.New(rand.NewPCG(1, 2))
+		want := []byte{}
 		for range 150 {
-			p, at := randomContent(random.IntN(1<<random.IntN(19))), min(len(want), random.IntN(2*len(want)+1))
+			p := randomContent(random.IntN(1 << random.IntN(19)))
+			at := min(len(want), random.IntN(2*len(want)+1))
 			if stored := editDraft(t, path, key, want, p, at); len(p) >= 16 && bytes.Contains(stored, p[:16]) != (key == nil) {
 				t.Fatalf("with a key of %d bytes, plaintext on disk = %t", len(key), key != nil)
 			}
@@ -51,7 +54,9 @@ func TestDraft_SupportsAppendOverwriteAndTruncate(t *testing.T) {
 
 func TestDraft_TornAppendKeepsEarlierBytes(t *testing.T) {
 	const diskSector = 512
-	path, key, acknowledged := filepath.Join(t.TempDir(), "draft"), objects.NewKey(), randomContent(3*diskSector+5)
+	path := filepath.Join(t.TempDir(), "draft")
+	key := objects.NewKey()
+	acknowledged := randomContent(3*diskSector + 5)
 	before := editDraft(t, path, key, nil, acknowledged, 0)
 	after := editDraft(t, path, key, acknowledged, randomContent(9000), len(acknowledged))
 	for lost := range 1 << 5 {

@@ -91,7 +91,8 @@ func (o Object) Open(ctx context.Context, s Store, offset, length int64) (io.Rea
 		return nil, fmt.Errorf("invalid range: %d bytes at offset %d of %d", length, offset, o.Bytes)
 	}
 	const stride = segmentBytes + segmentOverhead
-	from, to := offset/segmentBytes*stride, min(roundUp(offset+length, segmentBytes)/segmentBytes*stride, o.StoredBytes())
+	from := offset / segmentBytes * stride
+	to := min(roundUp(offset+length, segmentBytes)/segmentBytes*stride, o.StoredBytes())
 	stored, err := s.Open(ctx, o.Name, from, to-from)
 	if err != nil {
 		return nil, err
@@ -160,7 +161,8 @@ func (d *decrypter) Read(p []byte) (n int, err error) {
 	if err == nil {
 		n, err = d.plaintext.Read(p[:min(int64(len(p)), d.left)])
 	}
-	if d.left -= int64(n); err != nil && d.left > 0 {
+	d.left -= int64(n)
+	if err != nil && d.left > 0 {
 		d.err = cmp.Or(d.source.err, ErrCorrupt)
 	}
 	return n, d.err

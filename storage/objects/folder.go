@@ -81,7 +81,8 @@ func (f *folder) put(ctx context.Context, file, path string) error {
 	if err != nil {
 		return err
 	}
-	dir, draft := filepath.Dir(file), file+tempSuffix
+	dir := filepath.Dir(file)
+	draft := file + tempSuffix
 	if err := errors.Join(f.makeFolder(filepath.Dir(dir)), f.makeFolder(dir), remove(draft)); err != nil {
 		return err
 	}
@@ -271,7 +272,10 @@ func (f *folder) lock(ctx context.Context, name string) (unlock func(), err erro
 	for {
 		theirs, taken := f.busy.LoadOrStore(name, mine)
 		if !taken {
-			return func() { f.busy.Delete(name); close(mine) }, nil
+			return func() {
+				f.busy.Delete(name)
+				close(mine)
+			}, nil
 		}
 		select {
 		case <-theirs.(chan struct{}):

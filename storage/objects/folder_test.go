@@ -185,8 +185,10 @@ var crowd = flag.Int("objects", 100_000, "the number of objects in the full stor
 // BenchmarkFolder shows that an object costs the same in a full store as in a small one. The two
 // take turns, so that other work on the machine slows both.
 func BenchmarkFolder(b *testing.B) {
-	content, counts := noise(4096), [2]int{100, *crowd}
-	stores, path := [2]objects.Store{filled(b, counts[0], content), filled(b, counts[1], content)}, local(b, content)
+	content := noise(4096)
+	counts := [2]int{100, *crowd}
+	stores := [2]objects.Store{filled(b, counts[0], content), filled(b, counts[1], content)}
+	path := local(b, content)
 	syscall.Sync()
 	for action, do := range map[string]func(b *testing.B, store, n int){
 		"Open": func(b *testing.B, store, n int) { read(b, stores[store], name(n*7919%counts[store]), 0, len(content)) },

@@ -30,7 +30,8 @@ func (m *Mirror) Add(ctx context.Context, name string) (bytes int64, err error) 
 	if err := check(ctx, name); err != nil {
 		return 0, err
 	}
-	from, to := m.from.file(name), m.to.file(name)
+	from := m.from.file(name)
+	to := m.to.file(name)
 	if bytes, err = sizeOf(from); errors.Is(err, fs.ErrNotExist) {
 		if err = m.from.present(); err == nil {
 			err = ErrNotFound

@@ -16,7 +16,8 @@ func TestMirror_ReplacesObjectsAcrossDisks(t *testing.T) {
 		defer os.RemoveAll(dir)
 		froms = append(froms, dir)
 	}
-	name, file := "1/"+strings.Repeat("a", 32), filepath.Join("1", "aaa", strings.Repeat("a", 32))
+	name := "1/" + strings.Repeat("a", 32)
+	file := filepath.Join("1", "aaa", strings.Repeat("a", 32))
 	for _, from := range froms {
 		to := t.TempDir()
 		for dir, content := range map[string]string{from: "whole", to: "ha"} {

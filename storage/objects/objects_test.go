@@ -82,7 +82,8 @@ func wantOpenError(t *testing.T, s objects.Store, name string, offset, length in
 }
 
 func TestStore_Conformance(t *testing.T) {
-	server, prefixes := objectstest.NewServer(t), 0
+	server := objectstest.NewServer(t)
+	prefixes := 0
 	stores := map[string]func() (objects.Store, error){
 		"folder": func() (objects.Store, error) { return objects.Folder(t.TempDir()) },
 		"s3": func() (objects.Store, error) {
@@ -169,7 +170,8 @@ func short(t *testing.T, s objects.Store) {
 }
 
 func names(t *testing.T, s objects.Store) {
-	digits, path := name(1)[2:], local(t, []byte("a"))
+	digits := name(1)[2:]
+	path := local(t, []byte("a"))
 	for _, bad := range []string{"", "7", "7/", digits, "/" + digits, "../" + digits, "7/../" + digits[3:], "07/" + digits, "-7/" + digits,
 		"a/" + digits, "7/" + digits[1:], name(1) + "0", name(1) + "\n", name(1) + ".new", "7/" + strings.ToUpper(digits), "7/7/" + digits} {
 		wantOpenError(t, s, bad, 0, 1, objects.ErrName)
@@ -181,7 +183,8 @@ func names(t *testing.T, s objects.Store) {
 }
 
 func notFiles(t *testing.T, s objects.Store) {
-	link, huge := filepath.Join(t.TempDir(), "link"), local(t, nil)
+	link := filepath.Join(t.TempDir(), "link")
+	huge := local(t, nil)
 	must(t, os.Symlink(local(t, nil), link))
 	must(t, os.Truncate(huge, objects.MaxBytes+1))
 	for _, path := range []string{t.TempDir(), link, link + "-missing", huge} {
@@ -198,7 +201,8 @@ func listing(t *testing.T, s objects.Store) {
 		t.Errorf("a new store has %v", got)
 	}
 	// They share a folder, and are more than a page of S3.
-	path, longAgo := local(t, []byte("abc")), time.Now().Add(-24*time.Hour)
+	path := local(t, []byte("abc"))
+	longAgo := time.Now().Add(-24 * time.Hour)
 	must(t, os.Chtimes(path, longAgo, longAgo))
 	objects.OnSync(t, func(string) error { return nil })
 	for n := range 1005 {
@@ -210,7 +214,10 @@ func listing(t *testing.T, s objects.Store) {
 		t.Errorf("%d objects are listed, want the %d that were put", len(got), len(want))
 	}
 	calls := 0
-	must(t, s.List(t.Context(), func(string, int64, time.Time) bool { calls++; return calls < 3 }))
+	must(t, s.List(t.Context(), func(string, int64, time.Time) bool {
+		calls++
+		return calls < 3
+	}))
 	if calls != 3 {
 		t.Errorf("yield was called %d times, want 3", calls)
 	}

@@ -198,7 +198,8 @@ func (b *bucket) Open(ctx context.Context, name string, offset, length int64) (i
 	}
 	// HTTP cannot express an empty range, so request the preceding byte instead, or the whole object at
 	// offset 0.
-	first, last := offset, offset+length-1
+	first := offset
+	last := offset + length - 1
 	if length == 0 {
 		first = last
 	}

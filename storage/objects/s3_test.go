@@ -66,7 +66,8 @@ func TestS3_TimesOutOnSilentServer(t *testing.T) {
 
 func TestS3_SlowReadersBlockNoWrites(t *testing.T) {
 	t.Parallel()
-	s, content := newBucket(t, objectstest.S3(t)), noise(20_000)
+	s := newBucket(t, objectstest.S3(t))
+	content := noise(20_000)
 	put(t, s, abc, content)
 	var readers []io.ReadCloser
 	for range objects.MaxS3Readers {
@@ -92,7 +93,8 @@ func TestS3_SlowReadersBlockNoWrites(t *testing.T) {
 func TestS3_TruncatedBodyIsError(t *testing.T) {
 	const size = 32 << 20
 	server := objectstest.NewServer(t)
-	s, path := newBucket(t, server.Config), local(t, nil)
+	s := newBucket(t, server.Config)
+	path := local(t, nil)
 	must(t, os.Truncate(path, size))
 	must(t, s.Put(t.Context(), abc, path))
 	r, err := s.Open(t.Context(), abc, 0, size)
@@ -106,7 +108,9 @@ func TestS3_TruncatedBodyIsError(t *testing.T) {
 
 func TestS3_ErrorsContainNoSecrets(t *testing.T) {
 	good := objectstest.S3(t)
-	wrongSecret, wrongKey, wrongBucket := good, good, good
+	wrongSecret := good
+	wrongKey := good
+	wrongBucket := good
 	wrongSecret.SecretKeyFile = local(t, []byte(objectstest.Secret+"2"))
 	must(t, os.Chmod(wrongSecret.SecretKeyFile, 0o600))
 	wrongKey.AccessKey += "2"
@@ -133,7 +137,8 @@ func TestS3_VirtualHosted(t *testing.T) {
 		t.Errorf("with the bucket in the path: error = %v, want one that names virtual_hosted", err)
 	}
 	// The bucket and the endpoint together form the store's address, so the test needs no DNS.
-	c.URL, c.VirtualHosted = strings.Replace(store.URL, "127.", "", 1), true
+	c.URL = strings.Replace(store.URL, "127.", "", 1)
+	c.VirtualHosted = true
 	must(t, newBucket(t, c).Put(t.Context(), abc, file))
 }
 
@@ -168,7 +173,10 @@ func TestS3_ValidateOmitsValues(t *testing.T) {
 		{func(c *objects.S3Config) { c.URL = "https://key:hush%@s3.example.com" }, "url must"},
 		{func(c *objects.S3Config) { c.URL = "https://s3.example.com/kith" }, "url must"},
 		{func(c *objects.S3Config) { c.URL = "https://s3.example.com?hush" }, "url must"},
-		{func(c *objects.S3Config) { c.URL, c.VirtualHosted = "http://192.0.2.1", true }, "virtual_hosted requires"},
+		{func(c *objects.S3Config) {
+			c.URL = "http://192.0.2.1"
+			c.VirtualHosted = true
+		}, "virtual_hosted requires"},
 		{func(c *objects.S3Config) { c.Bucket = "hush/" }, "bucket must"},
 		{func(c *objects.S3Config) { c.Prefix = "a/../hush" }, "prefix must"},
 		{func(c *objects.S3Config) { c.Prefix = "/a" }, "prefix must"},

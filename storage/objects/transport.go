@@ -98,7 +98,8 @@ func (s *requestBody) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	n, err := s.ReadCloser.Read(p)
-	if s.left -= int64(n); s.left > 0 {
+	s.left -= int64(n)
+	if s.left > 0 {
 		s.timer.Reset(s.stall)
 	} else {
 		s.timer.Reset(s.stall + s.settle)

@@ -45,7 +45,8 @@ func TestBotsInterop_AiogramCoversGuide(t *testing.T) {
 	supported := supportedByGuide(t)
 	until(t, func() error {
 		covered := strings.Fields(output.tail())
-		if supported = slices.DeleteFunc(supported, func(name string) bool { return slices.Contains(covered, name) }); len(supported) > 0 {
+		supported = slices.DeleteFunc(supported, func(name string) bool { return slices.Contains(covered, name) })
+		if len(supported) > 0 {
 			return fmt.Errorf("bots/aiogram_coverage.py does not cover %v", supported)
 		}
 		return nil

@@ -141,7 +141,8 @@ func TestACME_Renews(t *testing.T) {
 		t.Skip("slow")
 	}
 	t.Parallel()
-	i, host := newACMEServer(t, 5*time.Second), loopback()
+	i := newACMEServer(t, 5*time.Second)
+	host := loopback()
 	i.lead(domain, host)
 	addr := net.JoinHostPort(host, strconv.Itoa(proofPort))
 	dir, err := os.MkdirTemp("", "certificates")

@@ -209,7 +209,8 @@ func (b *browser) listen(from *os.File) {
 			return
 		}
 		b.mu.Lock()
-		reply, tab := b.waiting[m.ID], b.tabs[m.Session]
+		reply := b.waiting[m.ID]
+		tab := b.tabs[m.Session]
 		delete(b.waiting, m.ID)
 		b.mu.Unlock()
 		switch {

@@ -22,7 +22,9 @@ func TestCrash_KeepsAcknowledgedMessages(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	all := s.people(plain, "ann", "bob", "cat")
-	ann, bob, cat := all[0], all[1], all[2]
+	ann := all[0]
+	bob := all[1]
+	cat := all[2]
 	id := ann.group(t, nil, bob, cat)
 	var devices []*device
 	for i, p := range []*person{ann, bob, cat} {
@@ -72,7 +74,8 @@ func TestCrash_RetryGetsOriginalReply(t *testing.T) {
 	phone := ann.device(t, "phone", speaksJSON)
 	send := object{"conversation_id": id, "request_id": "r", "content": text("hi")}
 	group := object{"request_id": "g", "name": "mine"}
-	seq, made := phone.ask("Messages.Send", send)["seq"], phone.ask("Groups.Create", group)["conversation_id"]
+	seq := phone.ask("Messages.Send", send)["seq"]
+	made := phone.ask("Groups.Create", group)["conversation_id"]
 	must(t, s.kill())
 	must(t, s.run())
 	phone.connected(2)

@@ -206,7 +206,9 @@ func (d *device) subscribed(e centrifuge.ServerSubscribedEvent) {
 	if e.Recovered && (at.Offset != c.last || at.Epoch != c.epoch) {
 		d.recordFailure("%s was recovered at %+v, but the client was at %d of %s", e.Channel, at, c.last, c.epoch)
 	}
-	c.last, c.epoch, c.open = at.Offset, at.Epoch, true
+	c.last = at.Offset
+	c.epoch = at.Epoch
+	c.open = true
 	c.positions = append(c.positions, streamPosition{e.WasRecovering, e.Recovered, at.Offset, at.Epoch})
 }
 
@@ -237,14 +239,18 @@ func (d *device) onPublication(p centrifuge.ServerPublicationEvent) {
 		d.recordFailure("%s has event %v after %d", p.Channel, e, c.last)
 	}
 	c.last = p.Offset
-	c.events, c.raw = append(c.events, e), p.Data
+	c.events = append(c.events, e)
+	c.raw = p.Data
 }
 
 // until waits until is returns true. want describes it.
 func (d *device) until(want string, is func() bool) {
 	d.t.Helper()
 	var wrong bool
-	switch ok := d.await(func() bool { wrong = len(d.failure) > 0; return wrong || is() }); {
+	switch ok := d.await(func() bool {
+		wrong = len(d.failure) > 0
+		return wrong || is()
+	}); {
 	case wrong:
 		d.t.FailNow() // finish reports the reason.
 	case !ok:

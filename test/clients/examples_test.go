@@ -60,8 +60,10 @@ func commandsOf(page []byte) (commands []string) {
 		line = strings.TrimSuffix(line, "\n")
 		switch {
 		case strings.HasPrefix(line, "node "), len(block) > 0:
-			if block = append(block, line); line == "EOF" {
-				commands, block = append(commands, strings.Join(block, "\n")), nil
+			block = append(block, line)
+			if line == "EOF" {
+				commands = append(commands, strings.Join(block, "\n"))
+				block = nil
 			}
 		case strings.HasPrefix(line, "curl "):
 			commands = append(commands, line)

@@ -37,7 +37,8 @@ func TestLoad_MeasuresSpawnedServer(t *testing.T) {
 		args := append(append([]string{"load"}, strings.Fields(c.args)...), "--spawn", "--dir", dir, "--json", "-")
 		var said bytes.Buffer
 		cmd := exec.CommandContext(timeoutContext(t), program, args...)
-		cmd.Env, cmd.Stderr = environment(), &said
+		cmd.Env = environment()
+		cmd.Stderr = &said
 		out, err := cmd.Output()
 		if err != nil {
 			t.Errorf("kith load %s: %v: %s", c.args, err, said.Bytes())

@@ -117,7 +117,9 @@ func TestCalendar_WorksWithCalendarPrograms(t *testing.T) {
 	requirePrograms(t, "khal")
 	s := defaultServer.node(t)
 	people := s.people("plain", "ann", "bob", "cat")
-	ann, bob, cat := people[0], people[1], people[2]
+	ann := people[0]
+	bob := people[1]
+	cat := people[2]
 	o := newTestMeetup(t, ann, object{"seats": 1, "recurrence": "FREQ=DAILY;COUNT=4"}, bob, cat)
 	cat.post(t, "Meetups.Answer", o.with(object{"date": 2, "state": "GOING"}))
 	for date := 1; date <= 3; date++ {

@@ -29,7 +29,8 @@ func TestMembership_RejoinLeavesHole(t *testing.T) {
 			id := ann.group(t, object{"history_hidden": true}, bob)
 			log := logOf(id)
 			l := proxyTo(t, s)
-			there, away := bob.device(t, "there", d), bob.by(t, l, "away", d)
+			there := bob.device(t, "there", d)
+			away := bob.by(t, l, "away", d)
 			both := ann.say(t, id, "both")
 			there.awaitSeq(log, both)
 			away.awaitSeq(log, both)
@@ -128,7 +129,9 @@ func TestMembership_RemovalIsLastEvent(t *testing.T) {
 	t.Parallel()
 	s := defaultServer.node(t)
 	all := s.people(plain, "ann", "bob", "cat")
-	ann, bob, cat := all[0], all[1], all[2]
+	ann := all[0]
+	bob := all[1]
+	cat := all[2]
 	id := ann.group(t, nil, bob, cat)
 	log := logOf(id)
 	l := proxyTo(t, s)

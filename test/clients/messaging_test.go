@@ -41,7 +41,9 @@ func TestMessaging_DirectReachesAllDevices(t *testing.T) {
 		t.Run(d.name, func(t *testing.T) {
 			pair := s.people(plain, "ann", "bob")
 			ann, bob := pair[0], pair[1]
-			phone, desktop, his := ann.device(t, "phone", d), ann.device(t, "desktop", speaksJSON), bob.device(t, "phone", d)
+			phone := ann.device(t, "phone", d)
+			desktop := ann.device(t, "desktop", speaksJSON)
+			his := bob.device(t, "phone", d)
 
 			opened := phone.ask("Directs.Open", object{"user_id": bob.id, "request_id": "open"})
 			id := opened.number(t, "conversation_id")
@@ -108,8 +110,12 @@ func TestMessaging_EditRevokeDelete(t *testing.T) {
 			pair := s.people(plain, "ann", "bob")
 			ann, bob := pair[0], pair[1]
 			id := ann.direct(t, bob)
-			phone, desktop, his := ann.device(t, "phone", d), ann.device(t, "desktop", speaksJSON), bob.device(t, "phone", d)
-			first, second, third := phone.say(id, "one"), phone.say(id, "two"), phone.say(id, "three")
+			phone := ann.device(t, "phone", d)
+			desktop := ann.device(t, "desktop", speaksJSON)
+			his := bob.device(t, "phone", d)
+			first := phone.say(id, "one")
+			second := phone.say(id, "two")
+			third := phone.say(id, "three")
 
 			phone.ask("Messages.Edit", object{"conversation_id": id, "seq": first, "content": text("uno")})
 			edited := his.hears(logOf(id), "the edit", func(e event) bool { return e.Type == "MessageEdited" })
@@ -147,9 +153,12 @@ func TestMessaging_GroupLifecycle(t *testing.T) {
 	for _, d := range dialects {
 		t.Run(d.name, func(t *testing.T) {
 			all := s.people(plain, "ann", "bob", "cat")
-			ann, bob, cat := all[0], all[1], all[2]
+			ann := all[0]
+			bob := all[1]
+			cat := all[2]
 			bob.awaitDialog(t, ann.direct(t, bob))
-			hers, his := ann.device(t, "phone", d), bob.device(t, "phone", d)
+			hers := ann.device(t, "phone", d)
+			his := bob.device(t, "phone", d)
 			id := hers.ask("Groups.Create", object{"request_id": "g", "name": "readers", "user_ids": []string{bob.id}}).number(t, "conversation_id")
 			log := logOf(id)
 			saw := func(dev *device, kind string, who *person) {
@@ -197,12 +206,25 @@ func TestMessaging_UnsupportedCommandIsError108(t *testing.T) {
 		t.Run(d.name, func(t *testing.T) {
 			ann := s.people(plain, "ann")[0]
 			phone := ann.device(t, "phone", d)
-			log, c := ann.own(), phone.client
+			log := ann.own()
+			c := phone.client
 			for name, try := range map[string]func(context.Context) error{
-				"publish":        func(ctx context.Context) error { _, err := c.Publish(ctx, log, []byte("{}")); return err },
-				"presence":       func(ctx context.Context) error { _, err := c.Presence(ctx, log); return err },
-				"presence stats": func(ctx context.Context) error { _, err := c.PresenceStats(ctx, log); return err },
-				"history":        func(ctx context.Context) error { _, err := c.History(ctx, log); return err },
+				"publish": func(ctx context.Context) error {
+					_, err := c.Publish(ctx, log, []byte("{}"))
+					return err
+				},
+				"presence": func(ctx context.Context) error {
+					_, err := c.Presence(ctx, log)
+					return err
+				},
+				"presence stats": func(ctx context.Context) error {
+					_, err := c.PresenceStats(ctx, log)
+					return err
+				},
+				"history": func(ctx context.Context) error {
+					_, err := c.History(ctx, log)
+					return err
+				},
 			} {
 				var refused *centrifuge.Error
 				if err := try(timeoutContext(t)); !errors.As(err, &refused) || refused.Code != 108 {
@@ -242,7 +264,8 @@ func TestMessaging_TenantsAreIsolated(t *testing.T) {
 			stranger.refused(t, "not_found", method, req)
 		}
 	}
-	a, b := here[0].direct(t, here[1]), there[0].direct(t, there[1])
+	a := here[0].direct(t, here[1])
+	b := there[0].direct(t, there[1])
 	here[1].say(t, a, fmt.Sprintf("in %s", plain))
 	there[1].say(t, b, fmt.Sprintf("in %s", other))
 	for i, conversation := range []uint64{a, b} {

@@ -218,7 +218,8 @@ func (p *proxyConn) carry(d direction, to net.Conn, b []byte) bool {
 	}
 	broken := false
 	if f := &p.fault; f.in == d && f.after > 0 {
-		if broken = int64(len(b)) >= f.after; broken {
+		broken = int64(len(b)) >= f.after
+		if broken {
 			b = b[:f.after]
 		}
 		f.after -= int64(len(b))

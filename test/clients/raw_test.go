@@ -140,7 +140,10 @@ func TestProtocol_HandlesFragmentsAndPings(t *testing.T) {
 	// The client sends a fragment whenever its buffer is full.
 	r := s.rawDial(t, speaksJSON, websocket.Dialer{WriteBufferSize: 8}).connected(ann.token(t, "phone"))
 	pongs := make(chan string, 1)
-	r.conn.SetPongHandler(func(text string) error { pongs <- text; return nil })
+	r.conn.SetPongHandler(func(text string) error {
+		pongs <- text
+		return nil
+	})
 	w, err := r.conn.NextWriter(websocket.TextMessage)
 	must(t, err)
 	command := `{"id":2,"rpc":{"method":"Devices.List","data":{}}}`

@@ -113,7 +113,9 @@ func TestRecovery_SurvivesManyDisconnects(t *testing.T) {
 	t.Parallel()
 	s := defaultServer.node(t)
 	all := s.people(plain, "ann", "bob", "cat")
-	ann, bob, cat := all[0], all[1], all[2]
+	ann := all[0]
+	bob := all[1]
+	cat := all[2]
 	id := ann.group(t, nil, bob, cat)
 
 	var devices []*device
@@ -305,7 +307,8 @@ func TestRecovery_HundredConversationsAtOnce(t *testing.T) {
 	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
-	phones, links := []*device{}, []*proxy{}
+	phones := []*device{}
+	links := []*proxy{}
 	for i, d := range dialects {
 		links = append(links, proxyTo(t, s))
 		phones = append(phones, bob.by(t, links[i], fmt.Sprintf("phone-%d", i), d))
@@ -346,12 +349,15 @@ func TestRecovery_QuietConversationsMissNothing(t *testing.T) {
 	const conversations, talking = 40, 4
 	s := start(t)
 	all := s.people(plain, "ann", "bob", "cat")
-	ann, bob, cat := all[0], all[1], all[2]
+	ann := all[0]
+	bob := all[1]
+	cat := all[2]
 	ids := []uint64{ann.direct(t, bob)}
 	for i := range conversations {
 		ids = append(ids, ann.group(t, object{"name": fmt.Sprint(i)}, bob))
 	}
-	phones, links := []*device{}, []*proxy{}
+	phones := []*device{}
+	links := []*proxy{}
 	for i, d := range dialects {
 		links = append(links, proxyTo(t, s))
 		phones = append(phones, bob.by(t, links[i], fmt.Sprintf("phone-%d", i), d))

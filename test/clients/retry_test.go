@@ -16,7 +16,8 @@ func TestRetry_LostReplyExecutesOnce(t *testing.T) {
 			ann, bob := pair[0], pair[1]
 			id := ann.direct(t, bob)
 			l := proxyTo(t, s)
-			phone, his := ann.by(t, l, "phone", d), bob.device(t, "phone", d)
+			phone := ann.by(t, l, "phone", d)
+			his := bob.device(t, "phone", d)
 			req := object{"conversation_id": id, "request_id": "once", "content": text("once")}
 
 			l.pause(down, true)
@@ -55,7 +56,8 @@ func TestRetry_RequestIDsArePerDevice(t *testing.T) {
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	id := ann.direct(t, bob)
-	phone, desktop := ann.device(t, "phone", speaksJSON), ann.device(t, "desktop", speaksProto)
+	phone := ann.device(t, "phone", speaksJSON)
+	desktop := ann.device(t, "desktop", speaksProto)
 	send := object{"conversation_id": id, "request_id": "r", "content": text("hi")}
 	first := phone.ask("Messages.Send", send).number(t, "seq")
 	if second := desktop.ask("Messages.Send", send).number(t, "seq"); second == first {

@@ -50,13 +50,19 @@ func TestRooms_MessagesNeverReachDisk(t *testing.T) {
 	t.Parallel()
 	s := startWith(t, newReceiver(t).hooked()+"[tenants.hooked.policy]\nspeaker_messages_per_minute = 1\n")
 	people := s.people("hooked", "ann", "bob", "cat", "dan")
-	ann, bob, cat, dan := people[0], people[1], people[2], people[3]
+	ann := people[0]
+	bob := people[1]
+	cat := people[2]
+	dan := people[3]
 	room := ann.post(t, "Rooms.Create", object{"request_id": "room", "name": "lobby", "seats": 2}).number(t, "conversation_id")
 	saying := func(words string) object { return object{"conversation_id": room, "content": text(words)} }
 	enters := func(p *person, name string) *roomSubscription {
 		return p.device(t, name, speaksJSON).subscribeRoom(room)
 	}
-	speaker, _, late, owner := enters(bob, "phone"), enters(cat, "phone"), enters(dan, "phone"), enters(ann, "phone")
+	speaker := enters(bob, "phone")
+	_ = enters(cat, "phone")
+	late := enters(dan, "phone")
+	owner := enters(ann, "phone")
 	if !late.out || !owner.in {
 		t.Errorf("a full room has refused a guest: %v, and let its owner in: %v; want both", late.out, owner.in)
 	}

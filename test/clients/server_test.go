@@ -105,7 +105,8 @@ func loopback() string {
 	if runtime.GOOS != "linux" {
 		return "127.0.0.1" // The others have no more.
 	}
-	pid, n := os.Getpid(), hosts.Add(1)
+	pid := os.Getpid()
+	n := hosts.Add(1)
 	return fmt.Sprintf("127.%d.%d.%d", 16+pid%200, 1+pid/200%250, 1+n%250)
 }
 
@@ -148,10 +149,12 @@ type sharedServer struct {
 func (s *sharedServer) node(t testing.TB) *server {
 	t.Helper()
 	s.once.Do(func() {
-		if s.dir, s.err = os.MkdirTemp("", "kith-node-"); s.err != nil {
+		s.dir, s.err = os.MkdirTemp("", "kith-node-")
+		if s.err != nil {
 			return
 		}
-		if s.server, s.err = newServer(s.dir); s.err == nil {
+		s.server, s.err = newServer(s.dir)
+		if s.err == nil {
 			s.err = s.server.run()
 		}
 	})
@@ -199,7 +202,8 @@ func (s *server) run() error {
 		return err
 	}
 	cmd := exec.Command(program, "serve", "--config", config, "--json")
-	cmd.Env, cmd.Stderr = environment(), &s.log
+	cmd.Env = environment()
+	cmd.Stderr = &s.log
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
@@ -215,7 +219,8 @@ func (s *server) run() error {
 		close(over)
 	}()
 	s.mu.Lock()
-	s.cmd, s.over = cmd, over
+	s.cmd = cmd
+	s.over = over
 	s.mu.Unlock()
 	return s.awaitReady(first)
 }
@@ -302,7 +307,8 @@ func (s *server) kill() error { return s.end(syscall.SIGKILL) }
 // ended.
 func (s *server) end(signal syscall.Signal) error {
 	s.mu.Lock()
-	cmd, over := s.cmd, s.over
+	cmd := s.cmd
+	over := s.over
 	s.mu.Unlock()
 	if cmd == nil {
 		return nil
@@ -353,7 +359,8 @@ func (s *server) metric(t testing.TB, name, label string) float64 {
 	if resp.StatusCode != 200 {
 		t.Fatalf("metrics: status %d\n%s", resp.StatusCode, body)
 	}
-	sum, found := 0.0, false
+	sum := 0.0
+	found := false
 	for line := range strings.Lines(string(body)) {
 		sample, value, ok := strings.Cut(strings.TrimSpace(line), " ")
 		family, labels, _ := strings.Cut(sample, "{")
@@ -362,7 +369,8 @@ func (s *server) metric(t testing.TB, name, label string) float64 {
 		}
 		n, err := strconv.ParseFloat(value, 64)
 		must(t, err)
-		sum, found = sum+n, true
+		sum = sum + n
+		found = true
 	}
 	if !found {
 		t.Fatalf("there is no metric %s with %s", name, label)

@@ -19,7 +19,8 @@ func TestServiceMessages_SurviveKill(t *testing.T) {
 		t.Skip("slow")
 	}
 	t.Parallel()
-	users, s := *noticeUsers, start(t)
+	users := *noticeUsers
+	s := start(t)
 	must(t, s.stop())
 	s.more = fmt.Sprintf("[tenants.other.policy]\nquery_asks = %d\n", min(max(200, users/4), 4000)) // Forces several batches.
 	must(t, s.run())
@@ -106,7 +107,8 @@ func forEachUser(t *testing.T, n int, do func(id string) error) {
 			}
 		})
 	}
-	if running.Wait(); t.Failed() {
+	running.Wait()
+	if t.Failed() {
 		t.FailNow()
 	}
 }

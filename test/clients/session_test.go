@@ -219,7 +219,8 @@ func TestSession_OldestIsEvicted(t *testing.T) {
 	t.Parallel()
 	s := defaultServer.node(t)
 	ann := s.people(narrow, "ann")[0]
-	first, second := ann.device(t, "first", speaksJSON), ann.device(t, "second", speaksProto)
+	first := ann.device(t, "first", speaksJSON)
+	second := ann.device(t, "second", speaksProto)
 	third := ann.device(t, "third", speaksJSON)
 	if end := first.gaveUp(); end.code != 3504 {
 		t.Errorf("the first ended with %d (%s), want 3504", end.code, end.reason)

@@ -105,7 +105,8 @@ func (p *tab) note(line string) {
 	if slices.Contains(p.console, line) {
 		return
 	}
-	if p.console = append(p.console, line); len(p.console) > maxConsole {
+	p.console = append(p.console, line)
+	if len(p.console) > maxConsole {
 		p.console = p.console[1:]
 	}
 }

@@ -27,7 +27,8 @@ func contents() map[string]object {
 	media := object{"ref": nasty, "mime": nasty, "bytes": 123}
 	units := 0
 	for _, r := range nasty {
-		if units++; r > 0xffff {
+		units++
+		if r > 0xffff {
 			units++
 		}
 	}
@@ -67,7 +68,11 @@ func TestContent_NewlinesDoNotBreakFraming(t *testing.T) {
 			ann, bob := pair[0], pair[1]
 			about, err := json.Marshal(object{"model": nasty, "os": nasty, "sdk": nasty, "app": nasty, "payload": d.inside.name, "more": nasty})
 			must(t, err)
-			phone := ann.device(t, "phone", d, func(c *centrifuge.Config) { c.Data, c.Name, c.Version = about, nasty, nasty })
+			phone := ann.device(t, "phone", d, func(c *centrifuge.Config) {
+				c.Data = about
+				c.Name = nasty
+				c.Version = nasty
+			})
 			var hears []*device
 			for i, each := range dialects {
 				hears = append(hears, bob.device(t, fmt.Sprintf("phone-%d", i), each))
@@ -122,7 +127,8 @@ func TestContent_UnknownTypeIsRelayed(t *testing.T) {
 	body, err := proto.Marshal(&pb.SendRequest{ConversationId: id, Content: content})
 	must(t, err)
 
-	hears, reads := bob.device(t, "proto", speaksProto), bob.device(t, "json", speaksJSON)
+	hears := bob.device(t, "proto", speaksProto)
+	reads := bob.device(t, "json", speaksJSON)
 	phone := ann.device(t, "phone", speaksProto)
 	reply, err := phone.callBytes(timeoutContext(t), "Messages.Send", body)
 	must(t, err)
@@ -149,7 +155,9 @@ func TestContent_BurstOfLargeMessagesArrives(t *testing.T) {
 	const senders, each = 6, 30
 	s := defaultServer.node(t)
 	all := s.people(plain, "ann", "bob", "cat")
-	ann, bob, cat := all[0], all[1], all[2]
+	ann := all[0]
+	bob := all[1]
+	cat := all[2]
 	id := ann.group(t, nil, bob, cat)
 	var devices []*device
 	for i, p := range []*person{ann, bob, cat} {

@@ -100,7 +100,8 @@ func (r *receiver) reaches(t testing.TB, conversation, seq uint64) []delivery {
 	var all []delivery
 	arrived := r.await(func() bool {
 		all = nil
-		last, ids := uint64(0), map[string]uint64{}
+		last := uint64(0)
+		ids := map[string]uint64{}
 		for _, d := range r.got {
 			if d.Data.ConversationID != conversation {
 				continue

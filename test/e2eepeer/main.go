@@ -45,7 +45,9 @@ type object = map[string]any
 type devices map[string]*e2ee.Device
 
 func main() {
-	ctx, all, out := context.Background(), devices{}, json.NewEncoder(os.Stdout)
+	ctx := context.Background()
+	all := devices{}
+	out := json.NewEncoder(os.Stdout)
 	requests := make(chan request)
 	go readRequests(requests) // Exits the process when the input ends.
 	for timer := time.NewTimer(syncEvery); ; {

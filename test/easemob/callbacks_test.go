@@ -49,7 +49,9 @@ func newCallbackServer(t *testing.T, answer string) *callbackServer {
 
 func (a *app) addCallback(answer string, req httpapi.AddCallbackRequest) *callbackServer {
 	c := newCallbackServer(a.t, answer)
-	req.Tenant, req.URL, req.InsecureURLs = a.name, c.url, true
+	req.Tenant = a.name
+	req.URL = c.url
+	req.InsecureURLs = true
 	c.secret = a.admin("tenants/callbacks/add", req).get("secret")
 	return c
 }
@@ -139,7 +141,8 @@ func TestCallbacks_PostSend(t *testing.T) {
 func TestCallbacks_Replay(t *testing.T) {
 	t.Parallel()
 	a, _, send := newCallbackApp(t)
-	broken, healthy := a.addCallback("fail", httpapi.AddCallbackRequest{Kind: "post"}), a.addCallback("", httpapi.AddCallbackRequest{Kind: "post"})
+	broken := a.addCallback("fail", httpapi.AddCallbackRequest{Kind: "post"})
+	healthy := a.addCallback("", httpapi.AddCallbackRequest{Kind: "post"})
 	saying := func(text string) string { return `{"payload":{"bodies":[{"msg":"` + text + `"}]}}` }
 	awaitPending := func(events string) {
 		servertest.Eventually(t, events+" pending events", func() bool {

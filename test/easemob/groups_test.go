@@ -158,11 +158,14 @@ func (c testChat) checkMutes(page, send string) {
 
 func TestGroups_BatchesAndPages(t *testing.T) {
 	g := newTestChat(t, "chatgroups", "groupid", `{"owner":"ann","members":["bob","cat","dan"]}`, "policy.max_invites=1")
-	seen, cursor := map[string]bool{}, ""
+	seen := map[string]bool{}
+	cursor := ""
 	for page := 1; page <= 4; page++ {
 		next := g.rest("GET "+g.path+"/users?version=v3&limit=1&cursor="+cursor, "")
-		user, role := next.get("data.0"), "member"
-		if seen[user], cursor = true, next.get("cursor"); user == "ann" {
+		user := next.get("data.0")
+		role := "member"
+		seen[user], cursor = true, next.get("cursor")
+		if user == "ann" {
 			role = "owner"
 		}
 		g.rest(fmt.Sprintf("GET %s/users?pagesize=1&pagenum=%d", g.path, page), "").want(200, fmt.Sprintf(`{"data":[{%q:%q}]}`, role, user))

@@ -26,7 +26,8 @@ func (a *app) openLink(url string) reply {
 // history returns the app's messages by msg_id. It reads two files, because the hour may have just changed.
 func (a *app) history() map[string]reply {
 	a.t.Helper()
-	records, now := map[string]reply{}, time.Now()
+	records := map[string]reply{}
+	now := time.Now()
 	for _, hour := range []time.Time{now.Add(-time.Hour), now} {
 		record := a.openLink(a.historyLink(hour).want(200, "").get("data.0.url")).want(200, "")
 		file, err := gzip.NewReader(strings.NewReader(record.Text))

@@ -22,7 +22,8 @@ func (a *app) wantLast(user, id, event string) {
 	if len(id) <= 10 {
 		a.t.Fatalf("msg_id = %q", id)
 	}
-	conversation, seq := id[:len(id)-10], strings.TrimLeft(id[len(id)-10:], "0")
+	conversation := id[:len(id)-10]
+	seq := strings.TrimLeft(id[len(id)-10:], "0")
 	a.native(user, "Messages.History", `{"limit":1,"conversation_id":`+conversation+`}`).want(200, `{"events":[{"seq":`+seq+`,`+event+`}]}`)
 }
 
@@ -136,7 +137,8 @@ func TestMessages_Recall(t *testing.T) {
 	a := newApp(t, "policy.revoke_window_group=0s")
 	a.users("ann")
 	group := a.native("ann", "Groups.Create", `{"request_id":"1","name":"Team"}`).get("conversation_id")
-	direct, inGroup := a.send("users", "ann", hello+`,"ext":{"k":1}`), a.send("chatgroups", group, hello)
+	direct := a.send("users", "ann", hello+`,"ext":{"k":1}`)
+	inGroup := a.send("chatgroups", group, hello)
 	const recall, notFound = "POST messages/msg_recall", `{"error":"message_recall_error","error_description":"not_found msg"}`
 	a.neighbor("other").rest(recall, `{"msg_id":"`+direct+`"}`).want(403, notFound)
 	a.run("message_recall", []step{

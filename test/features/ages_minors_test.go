@@ -79,7 +79,8 @@ func TestAges_CorrectionOverridesWrongToken(t *testing.T) {
 	connect := &pb.ConnectDeviceRequest{BirthDate: 19900102}
 	s.CallInternal(kim, "Devices.Connect", connect)
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15"})
-	if s.CallInternal(kim, "Devices.Connect", connect); s.ageBand(kim) != pb.AgeBand_FROM_14_TO_15 {
+	s.CallInternal(kim, "Devices.Connect", connect)
+	if s.ageBand(kim) != pb.AgeBand_FROM_14_TO_15 {
 		t.Errorf("the band is %s", s.ageBand(kim))
 	}
 }
@@ -89,7 +90,8 @@ func TestAges_ConfirmationOverridesLaterToken(t *testing.T) {
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15"})
-	if s.CallInternal(kim, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: 19900102}); s.ageBand(kim) != pb.AgeBand_FROM_14_TO_15 {
+	s.CallInternal(kim, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: 19900102})
+	if s.ageBand(kim) != pb.AgeBand_FROM_14_TO_15 {
 		t.Errorf("the band is %s", s.ageBand(kim))
 	}
 }
@@ -171,7 +173,8 @@ func TestAges_FalseAgeEndsFriendshipsWithMinors(t *testing.T) {
 	mia, _ := s.declareAge("mia", "2011-06-15")
 	ann, _ := s.declareAge("ann", adult)
 	for _, c := range []entity.Caller{kim, mia, ann} {
-		if do[*pb.SendFriendResponse](s, eve, "Friends.SendRequest", &pb.SendFriendRequest{UserId: c.User}); c != mia {
+		do[*pb.SendFriendResponse](s, eve, "Friends.SendRequest", &pb.SendFriendRequest{UserId: c.User})
+		if c != mia {
 			do[*pb.AcceptFriendResponse](s, c, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
 		}
 	}
@@ -199,7 +202,8 @@ func TestAges_UnreachableMinorIsNotAssumedAdult(t *testing.T) {
 		t.Error("an adult finds kim")
 	}
 	s.QueryRows = nil
-	if s.SignUp("ann"); len(s.friends(kim)) > 0 {
+	s.SignUp("ann")
+	if len(s.friends(kim)) > 0 {
 		t.Error("the adult is still a friend of kim")
 	}
 }
@@ -254,7 +258,8 @@ func TestAges_FalseAgeEndsFollowingOfMinors(t *testing.T) {
 
 func TestAges_TokenMarksMinorWithoutAgePrompt(t *testing.T) {
 	t.Parallel()
-	s, kim := newServer(t), caller(1, "kim")
+	s := newServer(t)
+	kim := caller(1, "kim")
 	for _, c := range []struct {
 		born uint32
 		want pb.AgeBand

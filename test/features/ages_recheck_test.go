@@ -90,7 +90,8 @@ func (s *server) befriendIfHeard(from, to entity.Caller) {
 
 func (s *server) chatWith(from, to entity.Caller, answers bool) (stands func() bool) {
 	chat := do[*pb.OpenDirectResponse](s, from, "Directs.Open", &pb.OpenDirectRequest{UserId: to.User}).ConversationId
-	if s.Send(from, chat, "before"); answers {
+	s.Send(from, chat, "before")
+	if answers {
 		s.Try(to, "Messages.Send", &pb.SendRequest{ConversationId: chat, Content: pb.TextContent("answer")})
 	}
 	return func() bool {
@@ -158,7 +159,8 @@ func TestAges_CorrectionKeepsOnlyAllowedTies(t *testing.T) {
 			s := newServerWithAges(t)
 			for i := range 12 {
 				c := ageCorrection{ages[0], ages[1], []int{14, 45}[i%2], i/2%2 == 0, []string{"strangers", "open", "friends"}[i/4], tie}
-				right, corrected := c.survives(s, fmt.Sprint("right", i), c.is), c.survives(s, fmt.Sprint("wrong", i), c.said)
+				right := c.survives(s, fmt.Sprint("right", i), c.is)
+				corrected := c.survives(s, fmt.Sprint("wrong", i), c.said)
 				uncorrected := c
 				uncorrected.is = c.said
 				if corrected && !right && !c.mayStay() ||
@@ -197,7 +199,9 @@ func TestAges_FalseAgeRemovesOnlyAddedSilentMinors(t *testing.T) {
 	s.befriendIfHeard(eve, kim)
 	s.befriendIfHeard(lee, kim)
 	s.befriendIfHeard(lee, eve)
-	silent, answered, ofLee := s.createClosedGroup(eve, "kim"), s.createClosedGroup(eve, "kim"), s.createClosedGroup(lee, "kim", "eve")
+	silent := s.createClosedGroup(eve, "kim")
+	answered := s.createClosedGroup(eve, "kim")
+	ofLee := s.createClosedGroup(lee, "kim", "eve")
 	s.Send(kim, answered, "hello")
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
 	if got := []bool{s.isIn(kim, silent)(), s.isIn(kim, answered)(), s.isIn(kim, ofLee)()}; !slices.Equal(got, []bool{false, true, true}) {

@@ -59,15 +59,18 @@ func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
 	g.WaitAndSettle(time.Second)
 	do[*pb.CaptionAlbumItemResponse](g.server, uploader, "Albums.Caption", &pb.CaptionAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 2, Caption: "worse"})
 	g.reportItem(reporter, 2)
-	if all = g.reportItem(reporter, 3); len(all) != 3 {
+	all = g.reportItem(reporter, 3)
+	if len(all) != 3 {
 		t.Fatalf("another caption and another item make the cases %v, want 3", all)
 	}
 	g.decideReport(g.people[0], all[0], pb.CaseDecision_REMOVE)
-	if g.WaitAndSettle(time.Minute); g.countVisible(reporter) != 2 {
+	g.WaitAndSettle(time.Minute)
+	if g.countVisible(reporter) != 2 {
 		t.Errorf("the album has %d items, want all but the one that was removed", g.countVisible(reporter))
 	}
 	do[*pb.RemoveAlbumItemResponse](g.server, uploader, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 3})
-	if g.WaitAndSettle(time.Minute); !g.canFetchEvidence(g.people[0], all[2], ref) {
+	g.WaitAndSettle(time.Minute)
+	if !g.canFetchEvidence(g.people[0], all[2], ref) {
 		t.Error("the uploader has taken the image out of its case")
 	}
 	for _, c := range all[1:] { // Their items are gone.
@@ -105,7 +108,10 @@ func TestAlbums_BlockHidesNoItemFromCreator(t *testing.T) {
 func TestAlbums_RestrictedAlbumLeadsNoStrangerToMinor(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 5)
-	maker, minor, stranger, friend := g.people[1], g.people[2], g.people[3], g.people[4]
+	maker := g.people[1]
+	minor := g.people[2]
+	stranger := g.people[3]
+	friend := g.people[4]
 	g.createFriendsAlbum(minor, stranger, friend)
 	g.makeFriends(friend, minor)
 	g.add(maker, 1)
@@ -144,7 +150,8 @@ func TestAlbums_CaptionsPassTenantCheck(t *testing.T) {
 
 func TestAlbums_PublicPageOmitsCoverOfMinor(t *testing.T) {
 	t.Parallel()
-	g, nobody := newAlbumFixture(t, 2), entity.Caller{Tenant: 1, Number: 77}
+	g := newAlbumFixture(t, 2)
+	nobody := entity.Caller{Tenant: 1, Number: 77}
 	ref := g.add(g.people[0], 0)
 	do[*pb.ChangeTribeResponse](g.server, g.people[0], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: g.tribe, Cover: &ref})
 	shown := func(who entity.Caller) [2]bool {
@@ -159,7 +166,8 @@ func TestAlbums_PublicPageOmitsCoverOfMinor(t *testing.T) {
 
 func TestAlbums_PublicPageOmitsSuspendedUser(t *testing.T) {
 	t.Parallel()
-	g, nobody := newAlbumFixture(t, 3), entity.Caller{Tenant: 1, Number: 77}
+	g := newAlbumFixture(t, 3)
+	nobody := entity.Caller{Tenant: 1, Number: 77}
 	ref := g.add(g.people[2], 1)
 	for _, spammer := range []entity.Caller{g.people[0], g.people[2]} {
 		do[*pb.SuspendUserResponse](g.server, entity.KeyCaller(1, "shop", ""), "Users.Suspend", &pb.SuspendUserRequest{UserId: spammer.User, Reason: "spam"})
@@ -181,7 +189,10 @@ func TestAlbums_RemovedItemCannotReturn(t *testing.T) {
 	remove := func(who entity.Caller, id uint64) {
 		do[*pb.RemoveAlbumItemResponse](g.server, who, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id})
 	}
-	own, unwanted, requested, reported := g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1)
+	own := g.add(uploader, 1)
+	unwanted := g.add(uploader, 1)
+	requested := g.add(uploader, 1)
+	reported := g.add(uploader, 1)
 	remove(uploader, 1)
 	remove(maker, 2)
 	g.requestRemoval(g.people[3], 3)

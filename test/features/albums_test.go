@@ -45,7 +45,8 @@ func (g *albumFixture) addRequest(ref string, times int) *pb.AddToAlbumRequest {
 func (g *albumFixture) countVisible(who entity.Caller) (n int) {
 	for cursor, more := "", true; more; more = cursor != "" {
 		page := do[*pb.AlbumItemsResponse](g.server, who, "Albums.Items", &pb.AlbumItemsRequest{ConversationId: g.tribe, Seq: g.seq, Cursor: cursor})
-		n, cursor = n+len(page.Items), page.Cursor
+		n = n + len(page.Items)
+		cursor = page.Cursor
 	}
 	return n
 }
@@ -139,7 +140,8 @@ func TestAlbums_ItemsAreDeletedWithTribe(t *testing.T) {
 func TestAlbums_BanWithDeletionRemovesItems(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 4)
-	spammer, seqs := g.people[2], []uint64{g.seq}
+	spammer := g.people[2]
+	seqs := []uint64{g.seq}
 	for range 2 {
 		seqs = append(seqs, do[*pb.CreateAlbumResponse](g.server, g.people[1], "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "More", Shared: true}).Seq)
 	}

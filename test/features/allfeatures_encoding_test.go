@@ -32,7 +32,8 @@ func TestAllFeatures_CallsSurviveForwardingToAnotherNode(t *testing.T) {
 			t.Fatalf("%s: %v", m.Name, err)
 		}
 		req := got.Req
-		if got.Req = call.Req; !proto.Equal(req, call.Req) || !reflect.DeepEqual(*got, call) {
+		got.Req = call.Req
+		if !proto.Equal(req, call.Req) || !reflect.DeepEqual(*got, call) {
 			t.Errorf("%+v %v became %+v %v", call, call.Req, *got, req)
 		}
 	}

@@ -107,7 +107,8 @@ func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
 func TestPrivacy_BlockLooksLikeSilence(t *testing.T) {
 	t.Parallel()
 	for _, who := range []string{"direct", "member", "stranger", "follower"} {
-		silent, calls := newObserverFixture(t), len(pb.PrivacyAction_name)-1
+		silent := newObserverFixture(t)
+		calls := len(pb.PrivacyAction_name) - 1
 		if who == "follower" { // Whom ann has removed, and does not follow any more.
 			silent.act("Pages.Remove", fmt.Sprintf("user_id: %q", who))
 			silent.act("Pages.Unfollow", fmt.Sprintf("user_id: %q", who))
@@ -200,7 +201,9 @@ func newObserverFixture(t *testing.T) *observerFixture {
 	pol.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
 	s.SetPolicy(pol)
 	do[*pb.GiveConsentResponse](s.server, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
-	name, bio, avatar := "Ann", "sailor", "img/1"
+	name := "Ann"
+	bio := "sailor"
+	avatar := "img/1"
 	do[*pb.ChangeProfileResponse](s.server, me, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &bio, Avatar: &avatar})
 	do[*pb.SaveContactResponse](s.server, me, "Contacts.Save", &pb.SaveContactRequest{UserId: "contact", FirstName: "Con"})
 	do[*pb.ClaimNameResponse](s.server, me, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "ann_the_first"})

@@ -200,7 +200,8 @@ func (s *visibilityFixture) runCalls(when string) {
 			s.T.Fatalf("%s.seen: %v", line.feature, err)
 		}
 		sent := len(s.seqs)
-		if s.command(line.words[1], m.Name, req); len(s.seqs) > sent {
+		s.command(line.words[1], m.Name, req)
+		if len(s.seqs) > sent {
 			s.sent[line.feature] = s.seqs[sent]
 		}
 	}
@@ -262,7 +263,8 @@ func markerWords(t *testing.T, m proto.Message) string {
 			if next < 0 {
 				break
 			}
-			if at += next; word != "late" || !bytes.HasPrefix(raw[at:], []byte("later")) {
+			at += next
+			if word != "late" || !bytes.HasPrefix(raw[at:], []byte("later")) {
 				found = append(found, word)
 				break
 			}

@@ -53,7 +53,8 @@ func (s *server) rowsByKey() map[string][]byte {
 
 func TestAssistants_ChatIsErasedEvenIfMessagesAreKept(t *testing.T) {
 	t.Parallel()
-	s, me := newServer(t), caller(1, ann)
+	s := newServer(t)
+	me := caller(1, ann)
 	s.enableAssistant("kaliu")
 	conversationID := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
 	for _, ending := range []pb.Generated_Ending{pb.Generated_COMPLETE, 0} {
@@ -70,7 +71,8 @@ func TestAssistants_ChatIsErasedEvenIfMessagesAreKept(t *testing.T) {
 
 func TestAssistants_VerifyFindsMissingAnswerRows(t *testing.T) {
 	t.Parallel()
-	s, me := newServer(t), caller(1, ann)
+	s := newServer(t)
+	me := caller(1, ann)
 	s.enableAssistant("dev")
 	conversationID := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
 	s.writeAnswer(conversationID, s.Send(me, conversationID, "why?"), strings.Repeat("because ", 150), 0)
@@ -81,7 +83,8 @@ func TestAssistants_VerifyFindsMissingAnswerRows(t *testing.T) {
 	for key := range s.rowsByKey() {
 		if table, _ := s.Registry.TableOf([]byte(key)); table == "OpenAnswer" || table == "AnswerPart" {
 			r := s.copyForVerify(conversationID)
-			if r.rows.Commit([]entity.Write{{Key: []byte(key)}}); !strings.Contains(r.verify(), "answer") {
+			r.rows.Commit([]entity.Write{{Key: []byte(key)}})
+			if !strings.Contains(r.verify(), "answer") {
 				t.Errorf("Verify = %q without a row of the table %s", r.verify(), table)
 			}
 			removed++
@@ -94,7 +97,8 @@ func TestAssistants_VerifyFindsMissingAnswerRows(t *testing.T) {
 
 func TestAssistants_PendingAnswersAreLimitedAndExpire(t *testing.T) {
 	t.Parallel()
-	s, owner := newServer(t), caller(1, ann)
+	s := newServer(t)
+	owner := caller(1, ann)
 	s.enableAssistant("dev")
 	team := s.CreateGroup(owner)
 	do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{assistant}})
@@ -122,7 +126,8 @@ func TestAssistants_PendingAnswersAreLimitedAndExpire(t *testing.T) {
 
 func TestAssistants_GrantsAndOpenQuestionsAreLimited(t *testing.T) {
 	t.Parallel()
-	s, me := newServer(t), caller(1, ann)
+	s := newServer(t)
+	me := caller(1, ann)
 	s.enableAssistant("dev")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
 	for n := uint64(1); n <= 21; n++ {
@@ -150,7 +155,9 @@ func TestAssistants_GrantsAndOpenQuestionsAreLimited(t *testing.T) {
 func TestAssistants_GroupAnswersFollowErasurePolicy(t *testing.T) {
 	t.Parallel()
 	for profile, stays := range map[string]bool{"dev": false, "kaliu": true} {
-		s, owner, asker := newServer(t), caller(1, ann), caller(1, "bob")
+		s := newServer(t)
+		owner := caller(1, ann)
+		asker := caller(1, "bob")
 		s.enableAssistant(profile)
 		team := s.CreateGroup(owner)
 		do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{assistant}})
@@ -185,7 +192,8 @@ func TestAssistants_AnswerExpiresWithQuestion(t *testing.T) {
 		asked, answered uint32 // the timer then
 		kept            bool
 	}{{day, 0, false}, {day, 2 * day, false}, {day, day, true}, {2 * day, day, true}, {0, day, true}} {
-		s, owner := newServer(t), caller(1, ann)
+		s := newServer(t)
+		owner := caller(1, ann)
 		s.enableAssistant("dev")
 		team := s.CreateGroup(owner)
 		do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{assistant}})
@@ -217,7 +225,8 @@ func TestAssistants_DirectChatCountsAsAcquaintanceForEgress(t *testing.T) {
 	chat := do[*pb.OpenDirectResponse](d.server, reader, "Directs.Open", &pb.OpenDirectRequest{UserId: author.User}).ConversationId
 	d.Send(reader, chat, "hello")
 	unanswered := leaves()
-	if d.Send(author, chat, "hi"); unanswered || !leaves() {
+	d.Send(author, chat, "hi")
+	if unanswered || !leaves() {
 		t.Errorf("the post leaves = %v before its author has answered in a chat, and %v afterwards", unanswered, leaves())
 	}
 }

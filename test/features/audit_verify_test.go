@@ -58,8 +58,14 @@ func TestAudit_VerifyDetectsTampering(t *testing.T) {
 	f.wantFailure("entry 3 was deleted", signed, func(r *pb.ReadAuditResponse) { r.Records[3].Hash = nil })
 	f.wantFailure("truncated: it has 5 of the checkpoint's 7", signed, func(r *pb.ReadAuditResponse) { r.Head.Size = 5 })
 	f.wantFailure("truncated: it has 0", signed, func(r *pb.ReadAuditResponse) { r.Head = nil })
-	f.wantFailure("deleted before they expired", signed, func(r *pb.ReadAuditResponse) { r.Head.Expired, r.Records[0].Entry = 1, nil })
-	f.wantFailure("entry 0 was deleted", signed, func(r *pb.ReadAuditResponse) { r.Head.Expired, r.Records[0].Entry = 99, nil })
+	f.wantFailure("deleted before they expired", signed, func(r *pb.ReadAuditResponse) {
+		r.Head.Expired = 1
+		r.Records[0].Entry = nil
+	})
+	f.wantFailure("entry 0 was deleted", signed, func(r *pb.ReadAuditResponse) {
+		r.Head.Expired = 99
+		r.Records[0].Entry = nil
+	})
 	f.wantFailure("altered", strings.Replace(signed, "\n7\n", "\n5\n", 1), nil)
 	f.wantFailure("incomplete", signed[:40], nil)
 	f.wantFailure("another tenant", strings.ReplaceAll(signed, "audit/1", "audit/2"), nil)

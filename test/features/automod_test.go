@@ -35,7 +35,8 @@ func TestAutomod_IRCLogs(t *testing.T) {
 		confirmSpam(t, s)
 		lines += replayIRC(t, s, file)
 		for _, c := range moderatorCases(s) {
-			if bots++; !slices.Contains([]string{"ubotu", "ubottu"}, c.About) && !strings.HasPrefix(c.About, "floodbot") {
+			bots++
+			if !slices.Contains([]string{"ubotu", "ubottu"}, c.About) && !strings.HasPrefix(c.About, "floodbot") {
 				t.Errorf("%s: %s was flagged", file, c.About)
 			}
 		}
@@ -83,9 +84,12 @@ func replayIRC(t *testing.T, s *featuretest.Server, file string) int {
 	}
 	sent := 0
 	for _, line := range lines {
-		from, to, text := users[line[1]], tribe, line[2]
+		from := users[line[1]]
+		to := tribe
+		text := line[2]
 		if addressee, ok := users[line[3]]; ok && line[4] != "" { // A separate account, which never replies.
-			to, text = approach(s, from, "to-"+addressee.User), line[4]
+			to = approach(s, from, "to-"+addressee.User)
+			text = line[4]
 		}
 		if _, refused := s.Try(from, "Messages.Send", &pb.SendRequest{ConversationId: to, Content: pb.TextContent(text)}); refused == nil {
 			sent++
@@ -117,7 +121,8 @@ func TestAutomod_ContactCrawlers(t *testing.T) {
 	}{{"address book", 200, 7, 0}, {"consecutive numbers", 110, 1, 1}, {"half of the limit", 201, 7, 1}} {
 		s := newServer(t).Server
 		s.SetLimit("max_contact_lookups", 400)
-		ann, req := s.SignUp("ann"), &pb.ImportContactsRequest{}
+		ann := s.SignUp("ann")
+		req := &pb.ImportContactsRequest{}
 		for i := range tt.numbers {
 			req.Contacts = append(req.Contacts, &pb.PhoneContact{PhoneNumber: fmt.Sprint("+", 447700900000+i*tt.step), FirstName: "A"})
 		}

@@ -36,7 +36,8 @@ func TestBotUpdates_EmptyPollWritesNothing(t *testing.T) {
 func TestBotUpdates_OffsetFromBeforeRestoreKeepsNewUpdates(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	call, update := newBotQueue(t, s), []*pb.BotUpdate{{Kind: pb.BotUpdate_MESSAGE}}
+	call := newBotQueue(t, s)
+	update := []*pb.BotUpdate{{Kind: pb.BotUpdate_MESSAGE}}
 	call("Enqueue", &pb.EnqueueBotUpdatesRequest{Updates: update})
 	s.Restored = s.Now().Unix() // The bot has seen updates 2 to 4, which the backup lacks.
 	call("Enqueue", &pb.EnqueueBotUpdatesRequest{Updates: slices.Repeat(update, 4)})

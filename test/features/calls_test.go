@@ -61,7 +61,9 @@ func TestCalls_UnansweredCallsAreLimited(t *testing.T) {
 func TestCalls_OnlyAcquaintancesRingInNewChat(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	eve := s.SignUp("eve")
 	group := s.CreateGroup(ann)
 	s.Join(bob, group)
 	open := func(who entity.Caller, via uint64) uint64 {

@@ -24,7 +24,8 @@ func TestCatchup_FloodHidesNoMentionOrHighlight(t *testing.T) {
 	p := newPushFixture(t)
 	p.say("ann", p.group, "@bob the key")
 	for i := range 600 {
-		if p.say("cat", p.group, fmt.Sprintf("who is number %d?", i)); i == 200 {
+		p.say("cat", p.group, fmt.Sprintf("who is number %d?", i))
+		if i == 200 {
 			p.say("ann", p.group, "dinner at 18:30")
 		}
 	}

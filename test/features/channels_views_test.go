@@ -50,7 +50,8 @@ func (r *channelFixture) viewRandomly(posts []uint64, rounds int) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	seen := make([]uint64, len(r.subscribers))
 	for round := range rounds {
-		who, seq := rng.IntN(len(seen)), posts[rng.IntN(len(posts))]
+		who := rng.IntN(len(seen))
+		seq := posts[rng.IntN(len(posts))]
 		do[*pb.ViewResponse](r.server, r.subscribers[who], "Channels.View", &pb.ViewRequest{ConversationId: r.id, Seq: seq})
 		seen[who] = max(seen[who], seq)
 		first := rng.IntN(len(posts))

@@ -24,7 +24,8 @@ func (s *server) correctClock(by time.Duration) {
 func TestClock_GrantDoesNotOutliveCorrection(t *testing.T) {
 	t.Parallel()
 	for _, ahead := range []time.Duration{wrongBy, 365 * 24 * time.Hour} {
-		s, me := newServer(t), caller(1, ann)
+		s := newServer(t)
+		me := caller(1, ann)
 		s.enableAssistant("dev")
 		do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
 		grant := func() {
@@ -49,7 +50,8 @@ func TestClock_GrantDoesNotOutliveCorrection(t *testing.T) {
 
 func TestClock_EarlyReminderFiresAgainOnTime(t *testing.T) {
 	t.Parallel()
-	s, me := newServer(t), caller(1, ann)
+	s := newServer(t)
+	me := caller(1, ann)
 	group := s.CreateGroup(me)
 	for _, in := range []time.Duration{time.Hour, 48 * time.Hour} {
 		do[*pb.SetReminderResponse](s, me, "Reminders.Set", &pb.SetReminderRequest{ConversationId: group, Seq: s.Send(me, group, "x"), At: s.Now().Add(in).UnixMilli()})
@@ -68,7 +70,8 @@ func TestClock_EarlyReminderFiresAgainOnTime(t *testing.T) {
 
 func TestClock_MeetupEndedEarlyIsListedAgain(t *testing.T) {
 	t.Parallel()
-	s, me := newServer(t), caller(1, ann)
+	s := newServer(t)
+	me := caller(1, ann)
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
 	do[*pb.CreateMeetupResponse](s, me, "Meetups.Create", &pb.CreateMeetupRequest{
@@ -81,7 +84,8 @@ func TestClock_MeetupEndedEarlyIsListedAgain(t *testing.T) {
 	before := found()
 	s.moveTime(wrongBy)
 	ahead := found()
-	if s.correctClock(wrongBy); !before || ahead || !found() {
+	s.correctClock(wrongBy)
+	if !before || ahead || !found() {
 		t.Errorf("it is found before: %t, by the wrong clock: %t, afterwards: %t", before, ahead, found())
 	}
 }

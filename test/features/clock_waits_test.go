@@ -24,7 +24,8 @@ func (s *server) isErased(c entity.Caller) bool {
 
 // beginWaits returns a server on which ann has asked for a copy and for the end of the account.
 func beginWaits(t *testing.T, ahead time.Duration) (*server, entity.Caller) {
-	s, ann := newServer(t), caller(1, "ann")
+	s := newServer(t)
+	ann := caller(1, "ann")
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("account_delete_delay").Set(&pol, safetyDelay)
 	policy.KeyOf("export_delay").Set(&pol, safetyDelay)
@@ -139,7 +140,8 @@ func TestClock_RestoreRestartsWaits(t *testing.T) {
 func TestClock_KeyExpiresOnTimeAfterSetback(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
-	s, server := newServer(t), entity.Caller{Tenant: 1}
+	s := newServer(t)
+	server := entity.Caller{Tenant: 1}
 	call := func(method string, req entity.Message) entity.Outcome {
 		out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: entity.TenantRef(1), Caller: server, Req: req})
 		if err != nil || out.Err != nil {

@@ -25,7 +25,8 @@ func TestComments_PaginationIsStableDuringWrites(t *testing.T) {
 			for _, c := range page.Comments {
 				read = append(read, c.Seq)
 			}
-			if d.Send(d.people[1], d.thread, "more"); page.Cursor == "" {
+			d.Send(d.people[1], d.thread, "more")
+			if page.Cursor == "" {
 				break
 			}
 		}
@@ -81,7 +82,9 @@ func TestComments_PageStartsAtLinkUnlessHidden(t *testing.T) {
 	reply := func(who string) uint64 {
 		return p.run(who, "Messages.Send", `conversation_id: %d content {text {text: "reply"}} reply {seq: %d}`, thread, second).(*pb.SendResponse).Seq
 	}
-	early, late, gone := reply("bob"), reply("ann"), reply("bob")
+	early := reply("bob")
+	late := reply("ann")
+	gone := reply("bob")
 	p.run("bob", "Messages.Revoke", "conversation_id: %d seq: %d", thread, gone)
 	begins := func(parent, from, want uint64) {
 		t.Helper()
@@ -120,7 +123,8 @@ func TestComments_AuthorCannotReopenAfterModerator(t *testing.T) {
 	if !d.setCommentsClosed(ann, post, false) || !d.setCommentsClosed(eve, post, true) || !d.setCommentsClosed(eve, post, false) {
 		t.Error("the author does not decide again after the moderator has opened them")
 	}
-	if d.ban(eve); !d.setCommentsClosed(eve, post, true) || d.setCommentsClosed(eve, post, false) {
+	d.ban(eve)
+	if !d.setCommentsClosed(eve, post, true) || d.setCommentsClosed(eve, post, false) {
 		t.Error("a banned author cannot close the comments, or can open them")
 	}
 }
@@ -146,7 +150,9 @@ func TestComments_BlockHidesNothingFromPageOwner(t *testing.T) {
 func TestComments_RaceWithWiderAudienceAddsNoReaders(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
-	ann, bob, eve := d.people[0], d.people[1], d.people[2]
+	ann := d.people[0]
+	bob := d.people[1]
+	eve := d.people[2]
 	d.post = d.postFor(ann, pb.TextContent("how are you?"), pb.Readers_CHOSEN, bob.User)
 	thread := do[*pb.OpenThreadResponse](d.server, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
 	d.QueryRows = d.Rows().Clone()
@@ -208,7 +214,9 @@ func TestComments_MinorReadsOnlyFriendsUnderRestrictedPost(t *testing.T) {
 func TestComments_BlockedModeratorDeletesButCannotWrite(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
-	ex, author, guest := d.people[0], d.people[1], d.people[2]
+	ex := d.people[0]
+	author := d.people[1]
+	guest := d.people[2]
 	post := d.Send(author, d.tribe, "mine")
 	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: post}).ConversationId
 	d.Send(ex, thread, "before")

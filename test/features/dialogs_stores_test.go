@@ -77,7 +77,8 @@ func (s *server) wantSameOnOneStore(c entity.Caller, req entity.Message, got pro
 func TestDialogs_ListAndSyncTakeFourRoundTrips(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{50, 500} {
-		s, alice := newShardedServer(t), caller(1, "alice")
+		s := newShardedServer(t)
+		alice := caller(1, "alice")
 		chats := s.createMixedChats(alice, n)
 		listed := 0
 		for req, more := (&pb.ListDialogsRequest{People: true, Totals: true}), true; more; more = req.Cursor != "" {
@@ -86,7 +87,8 @@ func TestDialogs_ListAndSyncTakeFourRoundTrips(t *testing.T) {
 				t.Errorf("%d dialogs: List takes %d round trips, want at most 4", n, got)
 			}
 			s.wantSameOnOneStore(alice, req, page)
-			listed, req.Cursor = listed+len(page.Dialogs), page.Cursor
+			listed = listed + len(page.Dialogs)
+			req.Cursor = page.Cursor
 		}
 		req := &pb.SyncRequest{People: true}
 		sync := func() (dialogs int) {
@@ -95,7 +97,9 @@ func TestDialogs_ListAndSyncTakeFourRoundTrips(t *testing.T) {
 				if got := s.Traffic(); got.RoundTrips > 4 || len(page.Dialogs) == 0 && got.Batches > sim.Stores {
 					t.Errorf("%d dialogs: syncing %d takes %+v, want at most 4 round trips, and one batch per store for none", n, len(page.Dialogs), got)
 				}
-				dialogs, req.Token, more = dialogs+len(page.Dialogs), page.Token, page.More
+				dialogs = dialogs + len(page.Dialogs)
+				req.Token = page.Token
+				more = page.More
 			}
 			return dialogs
 		}
@@ -113,17 +117,23 @@ func TestDialogs_ListAndSyncTakeFourRoundTrips(t *testing.T) {
 // messages on the other stores.
 func TestDialogs_SyncIsExactAcrossStores(t *testing.T) {
 	t.Parallel()
-	s, alice, rng := newShardedServer(t), caller(1, "alice"), rand.New(rand.NewPCG(1, 2))
+	s := newShardedServer(t)
+	alice := caller(1, "alice")
+	rng := rand.New(rand.NewPCG(1, 2))
 	chats := s.createMixedChats(alice, 35)
 	_, token, _ := s.syncAll(alice, "", &pb.SyncRequest{})
-	got, want, unread := map[uint64][]uint64{}, map[uint64][]uint64{}, uint64(len(chats))
+	got := map[uint64][]uint64{}
+	want := map[uint64][]uint64{}
+	unread := uint64(len(chats))
 	var badge user.UnreadCounts
 	s.WithView(alice, func(v *entity.View) { badge, _, _ = badge.Refresh(v) })
 	for i := range 100 {
 		written := map[uint64]bool{}
 		for j := 0; j < 3 && i < 60; j++ { // Messages also arrive between the pages of a sync.
 			c := chats[rng.IntN(len(chats))]
-			want[c.id], written[c.id], unread = append(want[c.id], s.Send(c.partner, c.id, "news")), true, unread+1
+			want[c.id] = append(want[c.id], s.Send(c.partner, c.id, "news"))
+			written[c.id] = true
+			unread = unread + 1
 		}
 		page := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: token, Limit: 2})
 		for _, d := range page.Dialogs {
@@ -148,7 +158,8 @@ func TestDialogs_SyncIsExactAcrossStores(t *testing.T) {
 
 func TestDialogs_SyncTokenSurvivesSplits(t *testing.T) {
 	t.Parallel()
-	s, alice := newServer(t), caller(1, "alice")
+	s := newServer(t)
+	alice := caller(1, "alice")
 	chats := s.createMixedChats(alice, 6)
 	_, token, _ := s.syncAll(alice, "", &pb.SyncRequest{})
 	if len(token) > 48 {
@@ -178,7 +189,9 @@ func TestDialogs_SyncTokenSurvivesSplits(t *testing.T) {
 // The user's own store answers the batch from a newer snapshot than the one that has the user's dialogs.
 func TestDialogs_SyncKeepsChangesBetweenSnapshots(t *testing.T) {
 	t.Parallel()
-	older, newer, alice := newServer(t), newServer(t), caller(1, "alice")
+	older := newServer(t)
+	newer := newServer(t)
+	alice := caller(1, "alice")
 	older.createGroups(alice, 1)
 	added := newer.createGroups(alice, 2)[1]
 	first := newer.loopback(4).Query(t, newer.Registry, older.Rows(), alice, &pb.SyncRequest{}).(*pb.SyncResponse)
@@ -189,7 +202,9 @@ func TestDialogs_SyncKeepsChangesBetweenSnapshots(t *testing.T) {
 
 func TestDialogs_SyncResetsForeignTokens(t *testing.T) {
 	t.Parallel()
-	s, ahead, alice := newServer(t), newServer(t), caller(1, "alice")
+	s := newServer(t)
+	ahead := newServer(t)
+	alice := caller(1, "alice")
 	s.createGroups(alice, 3)
 	ahead.createGroups(alice, 4)
 	restored := s.loopback(4)
@@ -225,7 +240,8 @@ func TestDialogs_SyncResetsForeignTokens(t *testing.T) {
 // loop or takes too many round trips.
 func TestDialogs_QueriesBatchManyAuthors(t *testing.T) {
 	t.Parallel()
-	s, alice := newShardedServer(t), caller(1, "alice")
+	s := newShardedServer(t)
+	alice := caller(1, "alice")
 	tribe := s.createPublicTribe(caller(1, "owner"))
 	group := do[*pb.CreateTribeGroupResponse](s, caller(1, "owner"), "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: tribe, Name: "altos"}).ConversationId
 	s.Join(alice, tribe)

@@ -26,8 +26,10 @@ func (s *server) listAllDialogs(who entity.Caller, req *pb.ListDialogsRequest) (
 	s.T.Helper()
 	for {
 		resp := do[*pb.ListDialogsResponse](s, who, "Dialogs.List", req)
-		all, pages = append(all, resp.Dialogs...), pages+1
-		if req.Cursor = resp.Cursor; req.Cursor == "" {
+		all = append(all, resp.Dialogs...)
+		pages = pages + 1
+		req.Cursor = resp.Cursor
+		if req.Cursor == "" {
 			return all, pages
 		}
 	}
@@ -39,8 +41,10 @@ func (s *server) syncAll(who entity.Caller, token string, req *pb.SyncRequest) (
 	req.Token = token
 	for {
 		resp := do[*pb.SyncResponse](s, who, "Dialogs.Sync", req)
-		all, pages = append(all, resp.Dialogs...), pages+1
-		if req.Token = resp.Token; !resp.More {
+		all = append(all, resp.Dialogs...)
+		pages = pages + 1
+		req.Token = resp.Token
+		if !resp.More {
 			return all, resp.Token, pages
 		}
 	}
@@ -59,7 +63,8 @@ func TestDialogs_LongListIsCompleteAndOrdered(t *testing.T) {
 	check := func(name string, parts int, req *pb.ListDialogsRequest) {
 		t.Helper()
 		got, _ := s.listAllDialogs(alice, req)
-		seen, turns := map[uint64]bool{}, 0
+		seen := map[uint64]bool{}
+		turns := 0
 		for i, item := range got {
 			if seen[item.ConversationId] {
 				t.Errorf("%s: %d is listed twice", name, item.ConversationId)
@@ -89,7 +94,8 @@ func TestDialogs_LongListIsCompleteAndOrdered(t *testing.T) {
 
 func TestDialogs_SyncResetsOnlyIfExpiredLastChangeWasMissed(t *testing.T) {
 	t.Parallel()
-	s, alice := newServer(t), caller(1, "alice")
+	s := newServer(t)
+	alice := caller(1, "alice")
 	group := s.CreateGroup(alice)
 	seq := s.Send(alice, group, "oops")
 	_, behind, _ := s.syncAll(alice, "", &pb.SyncRequest{})
@@ -125,7 +131,8 @@ func TestDialogs_SyncReturnsEachOnce(t *testing.T) {
 	if len(got) != 3 || len(got[0].Events) != 1 || got[0].Reset_ {
 		t.Errorf("after three messages: %v", got)
 	}
-	if got, _, _ = s.syncAll(alice, token, &pb.SyncRequest{}); len(got) != 0 {
+	got, _, _ = s.syncAll(alice, token, &pb.SyncRequest{})
+	if len(got) != 0 {
 		t.Errorf("nothing has changed, and the sync has %v", got)
 	}
 }
@@ -144,18 +151,21 @@ func TestDialogs_SyncPageFitsFrame(t *testing.T) {
 		}
 		do[*pb.SetDraftResponse](s, alice, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: id, Text: text})
 	}
-	req, seen := &pb.SyncRequest{Token: token, Events: 100}, 0
+	req := &pb.SyncRequest{Token: token, Events: 100}
+	seen := 0
 	for more := true; more; {
 		resp := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", req)
 		if size := resp.SizeVT(); size > 100<<10 {
 			t.Errorf("a page has %d bytes", size)
 		}
 		for _, item := range resp.Dialogs {
-			if seen++; !item.More || len(item.Events) < 5 || item.Through != item.Events[len(item.Events)-1].Seq {
+			seen++
+			if !item.More || len(item.Events) < 5 || item.Through != item.Events[len(item.Events)-1].Seq {
 				t.Errorf("a dialog with %d events up to %d, more: %v", len(item.Events), item.Through, item.More)
 			}
 		}
-		req.Token, more = resp.Token, resp.More
+		req.Token = resp.Token
+		more = resp.More
 	}
 	if seen != len(all) {
 		t.Errorf("%d dialogs, want %d", seen, len(all))
@@ -186,10 +196,12 @@ func TestDialogs_SyncReportsDeletionsOnOtherDevices(t *testing.T) {
 		t.Fatalf("after five: %v", got)
 	}
 	hide(63)
-	if got, _, _ = s.syncAll(alice, next, &pb.SyncRequest{}); len(got) != 1 || len(got[0].Hidden) != 63 || got[0].Reset_ {
+	got, _, _ = s.syncAll(alice, next, &pb.SyncRequest{})
+	if len(got) != 1 || len(got[0].Hidden) != 63 || got[0].Reset_ {
 		t.Errorf("after 63 more: %v", got)
 	}
-	if got, _, _ = s.syncAll(alice, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Reset_ {
+	got, _, _ = s.syncAll(alice, token, &pb.SyncRequest{})
+	if len(got) != 1 || !got[0].Reset_ {
 		t.Errorf("from before all of them, of which some are forgotten: %v", got)
 	}
 }
@@ -295,7 +307,8 @@ func TestDialogs_SyncReportsLargeConversation(t *testing.T) {
 			return do[*pb.CreateChannelResponse](s, c, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
 		},
 	} {
-		s, alice := newServer(t), caller(1, "alice")
+		s := newServer(t)
+		alice := caller(1, "alice")
 		join := &pb.JoinRequest{ConversationId: create(s, alice)}
 		for i := range 499 {
 			do[*pb.JoinResponse](s, caller(1, fmt.Sprint("member", i)), "Groups.Join", join)

@@ -83,11 +83,14 @@ func TestDialogs_PagesIncludeAllProfilesWithinLimits(t *testing.T) {
 		}
 		return out.Reply
 	}
-	listed, synced, again := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	listed := map[string]bool{}
+	synced := map[string]bool{}
+	again := map[string]bool{}
 	for list := (&pb.ListDialogsRequest{People: true}); ; {
 		page := ask("Dialogs.List", list).(*pb.ListDialogsResponse)
 		collectUserIDs(listed, page.People)
-		if list.Cursor = page.Cursor; list.Cursor == "" {
+		list.Cursor = page.Cursor
+		if list.Cursor == "" {
 			break
 		}
 	}
@@ -96,7 +99,8 @@ func TestDialogs_PagesIncludeAllProfilesWithinLimits(t *testing.T) {
 		for more := true; more; {
 			page := ask("Dialogs.Sync", sync).(*pb.SyncResponse)
 			collectUserIDs(named, page.People)
-			sync.Token, more = page.Token, page.More
+			sync.Token = page.Token
+			more = page.More
 		}
 	}
 	all(synced)

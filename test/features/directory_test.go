@@ -12,13 +12,15 @@ import (
 
 func TestDirectory_PagesAreInCreationOrder(t *testing.T) {
 	t.Parallel()
-	s, app := newServer(t), entity.KeyCaller(1, "shop", "")
+	s := newServer(t)
+	app := entity.KeyCaller(1, "shop", "")
 	var want, users, owners []string
 	for i := range 50 {
 		want = append(want, fmt.Sprint("user", i))
 		s.CreateGroup(s.SignUp(want[i]))
 	}
-	userPage, groupPage := &pb.ListUsersResponse{}, &pb.ListGroupsResponse{}
+	userPage := &pb.ListUsersResponse{}
+	groupPage := &pb.ListGroupsResponse{}
 	for range len(want) / 2 {
 		userPage = do[*pb.ListUsersResponse](s, app, "Users.List", &pb.ListUsersRequest{Cursor: userPage.Cursor, Limit: 2})
 		for _, u := range userPage.Users {
@@ -32,7 +34,8 @@ func TestDirectory_PagesAreInCreationOrder(t *testing.T) {
 	if !slices.Equal(users, want) || userPage.Cursor != "" {
 		t.Errorf("users = %v with cursor %q, want %v and no cursor", users, userPage.Cursor, want)
 	}
-	if slices.Reverse(want); !slices.Equal(owners, want) || groupPage.Cursor != "" {
+	slices.Reverse(want)
+	if !slices.Equal(owners, want) || groupPage.Cursor != "" {
 		t.Errorf("owners = %v with cursor %q, want %v and no cursor", owners, groupPage.Cursor, want)
 	}
 }

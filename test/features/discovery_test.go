@@ -66,7 +66,8 @@ func TestDiscovery_CursorRevealsNoHiddenResult(t *testing.T) {
 func TestDiscovery_RankRevealsNoHiddenFollowers(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	me, star := s.SignUp("reader"), s.createListedPage("star", "Canary")
+	me := s.SignUp("reader")
+	star := s.createListedPage("star", "Canary")
 	s.createListedPage("plain", "Canary")
 	first := func() string {
 		return do[*pb.DiscoverResponse](s, me, "Discovery.Find", &pb.DiscoverRequest{Words: "canary", Limit: 1}).Cursor
@@ -82,7 +83,8 @@ func TestDiscovery_RankRevealsNoHiddenFollowers(t *testing.T) {
 	}
 	s.moveTime(time.Hour)
 	hidden := first()
-	if shows(pb.Audience_EVERYBODY); hidden != before || first() == before {
+	shows(pb.Audience_EVERYBODY)
+	if hidden != before || first() == before {
 		t.Errorf("the cursor is %q without followers, %q with hidden ones, and %q when they are shown", before, hidden, first())
 	}
 }
@@ -119,7 +121,8 @@ func TestDiscovery_SkipsHiddenResultsWithinMinimumLimits(t *testing.T) {
 	me := s.SignUp("reader")
 	for i := range 40 {
 		owner := s.SignUp(fmt.Sprint("owner", i))
-		if s.createMeetup(owner, s.createTribe(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}), "Walk", pb.Readers_PUBLIC); i%2 == 0 {
+		s.createMeetup(owner, s.createTribe(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}), "Walk", pb.Readers_PUBLIC)
+		if i%2 == 0 {
 			s.Block(me, owner)
 		}
 	}
@@ -142,7 +145,9 @@ func (s *server) createWeeklyMeetup(c entity.Caller, tribe uint64, title string,
 
 func TestDiscovery_MeetupInheritsAreaOfTribe(t *testing.T) {
 	t.Parallel()
-	s, owner, reader := newServer(t), caller(1, "owner"), caller(1, "reader")
+	s := newServer(t)
+	owner := caller(1, "owner")
+	reader := caller(1, "reader")
 	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds", Home: "861fb4667ffffff"})
 	s.createWeeklyMeetup(owner, id, "At home", 1, 1)
 	s.createMeetup(owner, id, "In Paris", pb.Readers_PUBLIC)
@@ -160,10 +165,12 @@ func TestDiscovery_MeetupInheritsAreaOfTribe(t *testing.T) {
 
 func TestDiscovery_MeetupsAreOrderedByNextDate(t *testing.T) {
 	t.Parallel()
-	s, reader := newServer(t), caller(1, "reader")
+	s := newServer(t)
+	reader := caller(1, "reader")
 	var want []string
 	for i := range 12 {
-		owner, days := s.SignUp(fmt.Sprint("owner", i)), 10+i*5%12
+		owner := s.SignUp(fmt.Sprint("owner", i))
+		days := 10 + i*5%12
 		s.createWeeklyMeetup(owner, s.createTribe(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}), fmt.Sprint("Walk ", days), days, 1)
 		want = append(want, fmt.Sprint("Walk ", 10+i))
 	}
@@ -191,7 +198,9 @@ func TestDiscovery_FindsPageByTagsAndDistrict(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	const paris = "851fb467fffffff"
-	owner, reader, former := s.createListedPage("owner", "Canary"), s.SignUp("reader"), s.SignUp("former")
+	owner := s.createListedPage("owner", "Canary")
+	reader := s.SignUp("reader")
+	former := s.SignUp("former")
 	s.createListedPage("other", "Plain")
 	own := &pb.SetListedPageRequest{Tags: []string{" Sea  Kayak", "owls"}, District: paris}
 	if _, refused := s.Try(reader, "Discovery.SetPage", own); refused == nil {
@@ -220,7 +229,8 @@ func TestDiscovery_FindsPageByTagsAndDistrict(t *testing.T) {
 
 func TestDiscovery_LargestMeetupFitsMinimumLimits(t *testing.T) {
 	t.Parallel()
-	s, owner := newServer(t), caller(1, "owner")
+	s := newServer(t)
+	owner := caller(1, "owner")
 	s.SetLimit("step_writes", 1000)
 	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds"})
 	seq := s.createWeeklyMeetup(owner, id, "Walk", 1, 1)
@@ -238,7 +248,8 @@ func TestDiscovery_LargestMeetupFitsMinimumLimits(t *testing.T) {
 
 func TestDiscovery_TribeChangesShareOneMeetupScan(t *testing.T) {
 	t.Parallel()
-	s, me := newServer(t), caller(1, ann)
+	s := newServer(t)
+	me := caller(1, ann)
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
 	for i := range 45 {
@@ -283,7 +294,8 @@ func (s *server) discover(c entity.Caller, req *pb.DiscoverRequest) (names []str
 		for _, found := range page.Found {
 			names = append(names, found.Name+found.Person.GetFirstName())
 		}
-		if req.Cursor = page.Cursor; req.Cursor == "" {
+		req.Cursor = page.Cursor
+		if req.Cursor == "" {
 			return names
 		}
 	}
@@ -415,7 +427,8 @@ func TestDiscovery_SpamDoesNotDisplaceJoinedTribes(t *testing.T) {
 
 func TestDiscovery_LargestListingFitsMinimumLimits(t *testing.T) {
 	t.Parallel()
-	s, owner := newServer(t), caller(1, "owner")
+	s := newServer(t)
+	owner := caller(1, "owner")
 	s.SetLimit("step_writes", 1000)
 	for _, first := range []rune{0x4E00, 0x6000} {
 		var text strings.Builder
@@ -436,15 +449,19 @@ func TestDiscovery_LargestListingFitsMinimumLimits(t *testing.T) {
 
 func TestDiscovery_FindsPublicMeetupsOfPublicTribes(t *testing.T) {
 	t.Parallel()
-	s, owner, reader := newServer(t), caller(1, "owner"), caller(1, "reader")
+	s := newServer(t)
+	owner := caller(1, "owner")
+	reader := caller(1, "reader")
 	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds", Tags: []string{"owls"}})
-	want, last := 0, uint64(0)
+	want := 0
+	last := uint64(0)
 	for i := range 3 {
 		organiser := s.SignUp(fmt.Sprint("organiser", i))
 		s.Join(organiser, id)
 		s.createMeetup(organiser, id, "Night walk for members", pb.Readers_MEMBERS)
 		for range 15 {
-			want, last = want+1, s.createMeetup(organiser, id, "Night walk", pb.Readers_PUBLIC)
+			want = want + 1
+			last = s.createMeetup(organiser, id, "Night walk", pb.Readers_PUBLIC)
 		}
 	}
 	for _, c := range []struct {

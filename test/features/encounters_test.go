@@ -63,7 +63,8 @@ func (s *server) observeEncounters(user string) string {
 
 func TestEncounters_NotificationDelayHidesTime(t *testing.T) {
 	t.Parallel()
-	s, told := newServer(t), map[string]int{}
+	s := newServer(t)
+	told := map[string]int{}
 	const pairs = 20
 	for i := range pairs {
 		s.enableEncounters(fmt.Sprint("a", i), fmt.Sprint("b", i))
@@ -82,7 +83,8 @@ func TestEncounters_NotificationDelayHidesTime(t *testing.T) {
 	for _, hour := range told {
 		hours = append(hours, hour)
 	}
-	if slices.Sort(hours); len(hours) != pairs || hours[0] == 1 || len(slices.Compact(slices.Clone(hours))) < 4 {
+	slices.Sort(hours)
+	if len(hours) != pairs || hours[0] == 1 || len(slices.Compact(slices.Clone(hours))) < 4 {
 		t.Errorf("they were told in these hours after the part: %v; want all %d, spread from the second to the sixth", hours, pairs)
 	}
 }
@@ -93,7 +95,8 @@ func TestEncounters_UndisclosedEncounterLooksLikeNone(t *testing.T) {
 	world := func(wait time.Duration, before, after func(*server), reporters ...string) string {
 		s := newServer(t)
 		s.enableEncounters(ann, s.SignUp("bob").User)
-		word, start := [][]byte{[]byte("ann and bob meet")}, s.Now()
+		word := [][]byte{[]byte("ann and bob meet")}
+		start := s.Now()
 		before(s)
 		for _, u := range reporters {
 			s.Try(caller(1, u), "Encounters.Report", &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(start)), Words: word})
@@ -168,7 +171,8 @@ func TestEncounters_MutualWaveAllowsMessagesUntilExpiry(t *testing.T) {
 		do[*pb.WaveResponse](s, me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
 		look()
 		ends(s)
-		if look(); !slices.Equal(may, []bool{false, true, false}) {
+		look()
+		if !slices.Equal(may, []bool{false, true, false}) {
 			t.Errorf("after his wave, after hers, and when it is %s, he may write: %v", name, may)
 		}
 	}
@@ -349,7 +353,8 @@ func TestEncounters_WithdrawalDoesNotResetQuota(t *testing.T) {
 func TestEncounters_TablesHaveNoOtherReader(t *testing.T) {
 	t.Parallel()
 	key := regexp.MustCompile(`\b(ReportedWords|WaitingWord|Meeting|MeetingLink|Encounter)Key\b`)
-	root, readers := os.DirFS("../.."), map[string]bool{}
+	root := os.DirFS("../..")
+	readers := map[string]bool{}
 	err := fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() && (d.Name() == "node_modules" || d.Name() == ".git" || path == "actors/pb") {
 			return fs.SkipDir
@@ -371,7 +376,9 @@ func TestEncounters_TablesHaveNoOtherReader(t *testing.T) {
 // The wave arrives after bob has forgotten ann and met her anew, which here is that only his tell is late.
 func TestEncounters_WaveDoesNotOutliveSendersEncounter(t *testing.T) {
 	t.Parallel()
-	s, me, bob := newServer(t), caller(1, ann), caller(1, "bob")
+	s := newServer(t)
+	me := caller(1, ann)
+	bob := caller(1, "bob")
 	s.enableEncounters(ann, "bob")
 	s.reportEncounter(ann, "bob")
 	s.Wait(maxEncounterDelay)

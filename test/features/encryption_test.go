@@ -67,7 +67,9 @@ func TestKeys_RestoreDropsOneTimeKeys(t *testing.T) {
 func TestKeys_PassAdmitsOnlyItsHolderUntilBlocked(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	cat := s.SignUp("cat")
 	s.publishKeys(ann)
 	pass := do[*pb.MailboxPassResponse](s, ann, "Mailbox.Pass", &pb.MailboxPassRequest{Address: "ann", UserId: "bob"}).Pass
 	s.deliver(bob, ann, nil, []byte("without a pass"))
@@ -88,7 +90,9 @@ func TestKeys_PassAdmitsOnlyItsHolderUntilBlocked(t *testing.T) {
 func TestKeys_BlockedMemberCannotFillMailbox(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	cat := s.SignUp("cat")
 	s.publishKeys(ann)
 	s.Block(ann, bob)
 	stores := func(from entity.Caller) bool {
@@ -121,9 +125,11 @@ func TestKeys_NoSenderCanFillMailbox(t *testing.T) {
 		s := newServer(t)
 		ann, bob := s.SignUp("ann"), s.SignUp("bob")
 		s.publishKeys(ann)
-		body, weight := make([]byte, 40<<10), 40<<10
+		body := make([]byte, 40<<10)
+		weight := 40 << 10
 		if c.small {
-			body, weight = body[:1], 32<<20/10_000
+			body = body[:1]
+			weight = 32 << 20 / 10_000
 		}
 		stores := func(from entity.Caller, conversation uint64) bool {
 			pass := do[*pb.MailboxPassResponse](s, ann, "Mailbox.Pass", &pb.MailboxPassRequest{Address: "ann", UserId: from.User}).Pass
@@ -204,7 +210,8 @@ func TestEncryption_CommitmentOutlivesCiphertext(t *testing.T) {
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	s.publishKeys(ann)
-	id, key := s.createEncryptedGroup(ann), bytes.Repeat([]byte("k"), 32)
+	id := s.createEncryptedGroup(ann)
+	key := bytes.Repeat([]byte("k"), 32)
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte("abuse"))
 	var seq uint64

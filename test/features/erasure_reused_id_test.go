@@ -27,7 +27,9 @@ const bobsNumber = 15550000001
 func TestErasure_SuccessorIsNoContactOrException(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, cid := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cid")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	cid := s.SignUp("cid")
 	do[*pb.SaveContactResponse](s, ann, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
 	do[*pb.SaveContactResponse](s, cid, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
 	do[*pb.SetPrivacyExceptionResponse](s, cid, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEND_MESSAGE, UserIds: []string{"bob"}, Rule: pb.SetPrivacyExceptionRequest_ALLOWED})
@@ -71,7 +73,8 @@ func TestErasure_AddressBookNeedsNewImport(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("found_by_number", true)
-	ann, bob := s.SignUp("ann"), caller(1, "bob")
+	ann := s.SignUp("ann")
+	bob := caller(1, "bob")
 	contacts := func() []*pb.SavedContact {
 		s.WaitAndSettle(24 * time.Hour)
 		s.signIn(ann, 0)
@@ -88,7 +91,8 @@ func TestErasure_AddressBookNeedsNewImport(t *testing.T) {
 		t.Errorf("the contacts are %v, after the erasure %v, and with a new account %v", before, after, again)
 	}
 	do[*pb.ForgetContactsResponse](s, ann, "Contacts.Forget", &pb.ForgetContactsRequest{})
-	if s.importBob(ann); len(contacts()) != 1 {
+	s.importBob(ann)
+	if len(contacts()) != 1 {
 		t.Error("a new address book does not find the new account")
 	}
 }

@@ -138,7 +138,8 @@ func TestErasure_KeptCopiesAreAnonymous(t *testing.T) {
 	s := newServer(t)
 	s.SetLimit("account_delete_messages", false)
 	alice, bob := s.SignUp("alice"), s.SignUp("bob")
-	ab, team := s.OpenDirect(alice, bob), s.CreateGroup(bob)
+	ab := s.OpenDirect(alice, bob)
+	team := s.CreateGroup(bob)
 	s.forwardTo(bob, ab, team, s.Send(alice, ab, "tulips"))
 	s.DeleteAccount(alice)
 	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{ConversationId: team}); strings.Contains(page.String(), "alice") {
@@ -214,7 +215,8 @@ func TestErasure_FindsOrphanedUsernameRow(t *testing.T) {
 	} {
 		outlived := false
 		for n := 0; n < 20 && !outlived; n++ { // The time of a sweep depends on the user id.
-			p, who := newPushFixture(t), fmt.Sprint("canary", n)
+			p := newPushFixture(t)
+			who := fmt.Sprint("canary", n)
 			c.begin(p, who)
 			for p.moveTime(c.life - time.Hour); p.CountRows(c.own) > 0; {
 				p.moveTime(time.Minute)
@@ -225,7 +227,8 @@ func TestErasure_FindsOrphanedUsernameRow(t *testing.T) {
 				p.run(who, "Logins.Confirm", `proved {id: 3 credential {method: MAIL name: "+other"}}`)
 			}
 			p.DeleteAccount(caller(1, who))
-			if p.WaitAndSettle(time.Minute); p.CountRows(c.other) > 0 {
+			p.WaitAndSettle(time.Minute)
+			if p.CountRows(c.other) > 0 {
 				t.Errorf("the %s of %s is left", c.other, who)
 			}
 		}
@@ -250,7 +253,8 @@ func TestErasure_DeletesUnreadablePostsEvenIfMessagesAreKept(t *testing.T) {
 		do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent("diary for " + kind.String()), Readers: readers})
 	}
 	s.DeleteAccount(ann)
-	if s.WaitAndSettle(time.Hour); s.CountRowsWith("diary for ") != 1 || s.CountRowsWith("diary for MEMBERS") != 1 {
+	s.WaitAndSettle(time.Hour)
+	if s.CountRowsWith("diary for ") != 1 || s.CountRowsWith("diary for MEMBERS") != 1 {
 		t.Errorf("%d posts stay, want only that for all members", s.CountRowsWith("diary for "))
 	}
 }

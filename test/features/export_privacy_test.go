@@ -37,7 +37,8 @@ func TestAllFeatures_DeclareExportedRows(t *testing.T) {
 		if !entity.ExportedElsewhere(table) {
 			return true
 		}
-		name, fields := string(d.Name()), exportedFields(d)
+		name := string(d.Name())
+		fields := exportedFields(d)
 		if said, ok := lines[name]; !ok || !slices.Equal(said, fields) {
 			t.Errorf("people's copies have rows of %s that others may write or delete. If neither a field nor the row itself says what somebody else "+
 				"has decided, say why in a .seen file, above the line: copied %s %s", name, name, strings.Join(fields, " "))
@@ -109,7 +110,8 @@ func TestExport_HidesDecisionsOfOthers(t *testing.T) {
 func TestExport_HidesCountOfFormerFollowers(t *testing.T) {
 	t.Parallel()
 	copyAfter := func(earlier string) []string {
-		s, me := newObserverFixture(t), caller(1, "contact")
+		s := newObserverFixture(t)
+		me := caller(1, "contact")
 		for _, who := range []string{earlier, me.User} {
 			s.runSteps(who, []string{`they Pages.Follow user_id: "ann"`, `ann Pages.Accept user_id: "$who"`})
 		}

@@ -13,7 +13,8 @@ import (
 // Many posts have the same millisecond, one place is busy, and long runs of posts are not for the reader.
 func TestFeed_PaginationIsStableDuringWrites(t *testing.T) {
 	t.Parallel()
-	s, rng := newServer(t), rand.New(rand.NewPCG(3, 4))
+	s := newServer(t)
+	rng := rand.New(rand.NewPCG(3, 4))
 	reader := s.SignUp("reader")
 	var authors []entity.Caller
 	var places []uint64
@@ -24,8 +25,10 @@ func TestFeed_PaginationIsStableDuringWrites(t *testing.T) {
 	}
 	want := map[string]bool{}
 	for n := range 900 {
-		i, req := rng.IntN(len(places))*rng.IntN(2), &pb.SendRequest{Content: pb.TextContent(fmt.Sprint(n))}
-		if req.ConversationId = places[i]; n/150 == 2 || rng.IntN(5) == 0 {
+		i := rng.IntN(len(places)) * rng.IntN(2)
+		req := &pb.SendRequest{Content: pb.TextContent(fmt.Sprint(n))}
+		req.ConversationId = places[i]
+		if n/150 == 2 || rng.IntN(5) == 0 {
 			req.Readers = &pb.Readers{Kind: pb.Readers_ONLY_ME}
 		} else {
 			want[fmt.Sprint(n)] = true
@@ -34,7 +37,8 @@ func TestFeed_PaginationIsStableDuringWrites(t *testing.T) {
 		s.moveTime(-time.Duration(min(1, rng.IntN(4))) * time.Second) // A call takes a second.
 	}
 	s.moveTime(time.Minute)
-	last, ties := int64(1<<62), 0
+	last := int64(1 << 62)
+	ties := 0
 	for req := (&pb.ListFeedRequest{}); ; s.Send(authors[0], places[0], "new") {
 		req.Limit = uint32(rng.IntN(8))
 		page := do[*pb.ListFeedResponse](s, reader, "Feed.List", req)
@@ -43,12 +47,14 @@ func TestFeed_PaginationIsStableDuringWrites(t *testing.T) {
 			if !want[text] || post.At > last {
 				t.Fatalf("post %s comes twice, too late, or is not for the reader", text)
 			}
-			if delete(want, text); post.At == last {
+			delete(want, text)
+			if post.At == last {
 				ties++
 			}
 			last = post.At
 		}
-		if req.Cursor = page.Cursor; req.Cursor == "" {
+		req.Cursor = page.Cursor
+		if req.Cursor == "" {
 			break
 		}
 	}
@@ -64,7 +70,8 @@ func TestFeed_WorksWithinMinimumQueryLimit(t *testing.T) {
 	for i := range 120 {
 		owner := s.SignUp(fmt.Sprint("owner", i))
 		id := s.createTribe(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i), Tags: []string{fmt.Sprint("tag", i%10)}})
-		if s.createMeetup(owner, id, "Walk", pb.Readers_PUBLIC); i < 100 {
+		s.createMeetup(owner, id, "Walk", pb.Readers_PUBLIC)
+		if i < 100 {
 			s.Join(me, id)
 		}
 	}

@@ -12,7 +12,8 @@ import (
 
 func TestFiles_PendingDeletionsOutliveBlobIndexLog(t *testing.T) {
 	t.Parallel()
-	s, blobIndex := newServer(t), entity.Name(1, "shard 0")
+	s := newServer(t)
+	blobIndex := entity.Name(1, "shard 0")
 	call := func(method string, req entity.Message) proto.Message {
 		out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: blobIndex, Caller: entity.Caller{Tenant: 1}, Req: req})
 		if err != nil || out.Err != nil {
@@ -26,7 +27,8 @@ func TestFiles_PendingDeletionsOutliveBlobIndexLog(t *testing.T) {
 	if got := call("Files.Discarded", &pb.DiscardedRequest{Seq: 1}).(*pb.DiscardedResponse).Object; got != "the first object" {
 		t.Errorf("after a year the object is %q", got)
 	}
-	if call("Files.Deleted", &pb.ObjectDeletedRequest{Seq: 1}); s.CountRowsWith("the first object") > 0 {
+	call("Files.Deleted", &pb.ObjectDeletedRequest{Seq: 1})
+	if s.CountRowsWith("the first object") > 0 {
 		t.Error("a row names it after its deletion")
 	}
 }

@@ -34,11 +34,13 @@ func TestFiles_SweepCountsWhatVersion1Omitted(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := featuretest.NewServer(t, reg)
-	ann, server := s.SignUp("ann"), entity.Caller{Tenant: 1}
+	ann := s.SignUp("ann")
+	server := entity.Caller{Tenant: 1}
 	if _, err := s.Do("ann/server Bots.Register", `username:"shop_bot" owner_id:"ann" settings{name:"Shop"}`); err != nil {
 		t.Fatal(err)
 	}
-	bot, shard := entity.User(1, "bot~shop_bot"), entity.Name(1, pb.BlobIndexShard("a"))
+	bot := entity.User(1, "bot~shop_bot")
+	shard := entity.Name(1, pb.BlobIndexShard("a"))
 	for _, c := range []*entity.Call{
 		{Method: reg.ByName("Files.Copied"), To: bot, Caller: server, Req: &pb.FileCopiedRequest{ConversationId: 1}},
 		{Method: reg.ByName("Files.Deleted"), To: shard, Caller: server, Req: &pb.ObjectDeletedRequest{}},

@@ -14,7 +14,9 @@ import (
 func TestFrames_LargestSyncFits(t *testing.T) {
 	t.Parallel()
 	for _, filler := range []string{"\x01", `"`, "\u2028"} {
-		s, alice, eve := newServer(t), caller(1, "alice"), caller(1, "eve")
+		s := newServer(t)
+		alice := caller(1, "alice")
+		eve := caller(1, "eve")
 		req := &pb.SendRequest{ConversationId: s.OpenDirect(alice, eve)}
 		_, token, _ := s.syncAll(alice, "", &pb.SyncRequest{})
 		for n := 24_500; req.Reply == nil; n -= 250 { // The longest one that is accepted.
@@ -36,7 +38,8 @@ func TestFrames_JSONPageFits(t *testing.T) {
 	marked := pb.TextContent(strings.Repeat(`"`, 700))
 	marked.GetText().Entities = slices.Repeat([]*pb.TextEntity{{Type: "b", Offset: 100, Length: 100}}, 100)
 	for name, content := range map[string]*pb.Content{"control characters": pb.TextContent(strings.Repeat("\x01", 4096)), "entities": marked} {
-		s, alice := newServer(t), caller(1, "alice")
+		s := newServer(t)
+		alice := caller(1, "alice")
 		team := s.CreateGroup(alice)
 		for range 60 {
 			s.Try(alice, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: content})
@@ -51,7 +54,8 @@ func TestFrames_JSONPageFits(t *testing.T) {
 func TestFrames_FriendsPageWithTagsFits(t *testing.T) {
 	t.Parallel()
 	const friends = 200
-	s, alice := newServer(t), caller(1, "alice")
+	s := newServer(t)
+	alice := caller(1, "alice")
 	do[*pb.SetFriendRulesResponse](s, alice, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
 	var tags []string
 	for i := range 10 {
@@ -68,7 +72,8 @@ func TestFrames_FriendsPageWithTagsFits(t *testing.T) {
 		if page, err := wire.AppendJSON(nil, resp); err != nil || len(page) > 256<<10 {
 			t.Fatalf("a page has %d KiB (%v), want at most 256", len(page)>>10, err)
 		}
-		listed, req.Cursor = listed+len(resp.Friends), resp.Cursor
+		listed = listed + len(resp.Friends)
+		req.Cursor = resp.Cursor
 	}
 	if listed != friends {
 		t.Errorf("%d friends are listed, want %d", listed, friends)

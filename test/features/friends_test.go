@@ -37,7 +37,8 @@ func TestFriends_ConcurrentGuessesAreLimited(t *testing.T) {
 		s.Registry.Answer(s.Rows(), out.Asks, turn)
 		said := entity.Answers{}
 		said.Add(out.Asks)
-		calls, answers = append(calls, call), append(answers, said)
+		calls = append(calls, call)
+		answers = append(answers, said)
 	}
 	for i, call := range calls {
 		turn.Answers = answers[i]

@@ -30,7 +30,8 @@ func TestGroups_AddsByOneUserAreLimited(t *testing.T) {
 		t.Errorf("ann is offered to leave %d groups, want the other 9", n)
 	}
 	s.WaitAndSettle(24 * time.Hour)
-	if s.createClosedGroup(bob, "ann"); len(s.dialogs(ann))-1 != 10 {
+	s.createClosedGroup(bob, "ann")
+	if len(s.dialogs(ann))-1 != 10 {
 		t.Error("a day later bob cannot add her either")
 	}
 }
@@ -61,7 +62,8 @@ func TestGroups_UnusableInvitationEnds(t *testing.T) {
 	} {
 		s := newServer(t)
 		ann, bob := s.SignUp("ann"), s.SignUp("bob")
-		if end(s, bob, s.createClosedGroup(bob, "ann")); s.invitations(ann) != 0 {
+		end(s, bob, s.createClosedGroup(bob, "ann"))
+		if s.invitations(ann) != 0 {
 			t.Errorf("the invitation stays after the inviter has %s", name)
 		}
 	}
@@ -99,7 +101,8 @@ func TestGroups_InvitingStrangersHasDailyQuota(t *testing.T) {
 	if first, second, third := invites(0), invites(100), invites(200); first != nil || second != nil || third == nil || third.Code != entity.TooLarge {
 		t.Errorf("three times a hundred invitations: %v, %v, %v; want that the last are too many", first, second, third)
 	}
-	if s.WaitAndSettle(24 * time.Hour); invites(200) != nil {
+	s.WaitAndSettle(24 * time.Hour)
+	if invites(200) != nil {
 		t.Error("a day later they are refused, too")
 	}
 }
@@ -109,7 +112,9 @@ func TestGroups_InviteAllIgnoresLargeGroupAcquaintance(t *testing.T) {
 	for most, added := range map[int]bool{3: true, 2: false} {
 		s := newServer(t)
 		s.SetLimit("max_acquainted", most)
-		ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+		ann := s.SignUp("ann")
+		bob := s.SignUp("bob")
+		eve := s.SignUp("eve")
 		group := s.CreateGroup(eve)
 		s.Join(ann, group)
 		s.Join(bob, group)
@@ -125,7 +130,9 @@ func TestGroups_InvitationLimitRevealsNoSubscriber(t *testing.T) {
 	for _, key := range []string{"max_invitations_per_day", "max_invitations"} {
 		s := newServer(t)
 		s.SetLimit(key, 1)
-		ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+		ann := s.SignUp("ann")
+		bob := s.SignUp("bob")
+		eve := s.SignUp("eve")
 		s.SignUp("cy")
 		s.SignUp("dan")
 		channel := s.createChannel(ann)
@@ -146,11 +153,15 @@ func TestGroups_OpenInvitationsRevealNoSubscriber(t *testing.T) {
 	gets := func(subscribes bool) bool {
 		s := newServer(t)
 		s.SetLimits(map[string]any{"max_invitations": 2, "invitation_window": 24 * time.Hour})
-		ann, bob, eve, puppet := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve"), s.SignUp("puppet")
+		ann := s.SignUp("ann")
+		bob := s.SignUp("bob")
+		eve := s.SignUp("eve")
+		puppet := s.SignUp("puppet")
 		s.SignUp("dan")
 		channel := s.createChannel(ann)
 		do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: channel, Permissions: &pb.Permissions{Invite: pb.Role_MEMBER}})
-		if s.Join(eve, channel); subscribes {
+		s.Join(eve, channel)
+		if subscribes {
 			s.Join(bob, channel)
 		}
 		s.invite(eve, channel, "dan")
@@ -168,7 +179,9 @@ func TestGroups_OpenInvitationsRevealNoSubscriber(t *testing.T) {
 func TestGroups_InvitationEndsWithRightToInvite(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	eve := s.SignUp("eve")
 	club := s.createClosedGroup(ann, "bob")
 	s.Join(bob, club)
 	s.invite(bob, club, "eve")

@@ -160,7 +160,8 @@ func (c *hostFixture) fill(group uint64, people int) {
 	for i := 1; i < people; i++ {
 		room <- struct{}{}
 		c.host.Submit(c.newCall(c.person(i), "Groups.Join", &pb.JoinRequest{ConversationId: group}), func(res entity.Result) {
-			if <-room; res.Err != nil {
+			<-room
+			if res.Err != nil {
 				c.Errorf("Groups.Join: %v", res.Err)
 			}
 		})
@@ -181,7 +182,8 @@ func (c *hostFixture) createGroup(name string, n int) uint64 {
 // It counts allocations, so it is not parallel.
 func TestGroups_ThousandsOfMembers(t *testing.T) {
 	c := newHostFixture(t)
-	many, owner := *members, c.person(0)
+	many := *members
+	owner := c.person(0)
 	start := time.Now()
 	lap := func(what string) { t.Logf("%6.1fs %s", time.Since(start).Seconds(), what) }
 	trio, club := c.createGroup("trio", 3), c.createGroup("club", many)
@@ -192,7 +194,8 @@ func TestGroups_ThousandsOfMembers(t *testing.T) {
 	for req := (&pb.InviteAllRequest{ConversationId: team, Via: club}); ; {
 		page := must[*pb.InviteAllResponse](c, owner, "Groups.InviteAll", req)
 		invited += len(page.UserIds)
-		if req = (&pb.InviteAllRequest{ConversationId: team, Via: club, Cursor: page.Cursor}); page.Cursor == "" {
+		req = (&pb.InviteAllRequest{ConversationId: team, Via: club, Cursor: page.Cursor})
+		if page.Cursor == "" {
 			break
 		}
 	}

@@ -61,7 +61,9 @@ func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
 	} {
 		s := newServer(t)
 		ann, bob := s.SignUp("ann"), s.SignUp("bob")
-		team, own, content := s.CreateGroup(ann), s.CreateGroup(bob), contentOf(t, c.content)
+		team := s.CreateGroup(ann)
+		own := s.CreateGroup(bob)
+		content := contentOf(t, c.content)
 		s.Join(bob, team)
 		mine := s.Send(bob, team, "plain")
 		elsewhere := do[*pb.SendResponse](s, bob, "Messages.Send", &pb.SendRequest{ConversationId: own, Content: content}).Seq
@@ -70,7 +72,8 @@ func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
 		}
 		do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", later())
 		s.restrict(ann, team, bob, c.right)
-		if s.moveTime(time.Minute); len(s.texts(ann, team)) == 1 != c.needs {
+		s.moveTime(time.Minute)
+		if len(s.texts(ann, team)) == 1 != c.needs {
 			t.Errorf("without %s, %s was scheduled before: the group has %q", c.right, c.content, s.texts(ann, team))
 		}
 		for method, req := range map[string]entity.Message{
@@ -109,7 +112,9 @@ func TestGroups_ContentRightsApplyToPostsAndComments(t *testing.T) {
 func TestGroups_RestrictionSyncsOnlyToItsTarget(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	cat := s.SignUp("cat")
 	team := s.CreateGroup(ann)
 	s.Join(bob, team)
 	s.Join(cat, team)
@@ -169,10 +174,12 @@ func TestGroups_AdminLogKeepsOriginalOnlyIfAllowed(t *testing.T) {
 		s.Join(bob, tribe)
 		in, seq := c.says(s, ann, bob, tribe)
 		do[*pb.RevokeResponse](s, bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: in, Seq: seq})
-		if s.moveTime(48*time.Hour - time.Minute); s.CountRowsWith(secret) > 0 != c.kept || strings.Contains(s.adminLog(ann, tribe), secret) != c.kept {
+		s.moveTime(48*time.Hour - time.Minute)
+		if s.CountRowsWith(secret) > 0 != c.kept || strings.Contains(s.adminLog(ann, tribe), secret) != c.kept {
 			t.Errorf("%s: %d rows have the text, the log is %s; want it kept: %v", name, s.CountRowsWith(secret), s.adminLog(ann, tribe), c.kept)
 		}
-		if s.moveTime(6 * time.Minute); s.CountRowsWith(secret) > 0 {
+		s.moveTime(6 * time.Minute)
+		if s.CountRowsWith(secret) > 0 {
 			t.Errorf("%s: the text is still stored after 48 hours and 5 minutes", name)
 		}
 	}
@@ -182,8 +189,12 @@ func TestGroups_OriginalsRespectVisibilityAndErasure(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	s.SetLimits(map[string]any{"admin_log_originals": true, "large_above": 2, "small_below": 1, "account_delete_messages": false})
-	ann, bob, cat, dan := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat"), s.SignUp("dan")
-	team, hidden := s.CreateGroup(ann), true
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	cat := s.SignUp("cat")
+	dan := s.SignUp("dan")
+	team := s.CreateGroup(ann)
+	hidden := true
 	do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: team, HistoryHidden: &hidden})
 	s.Join(bob, team)
 	s.Join(cat, team)
@@ -200,7 +211,8 @@ func TestGroups_OriginalsRespectVisibilityAndErasure(t *testing.T) {
 	if log := s.adminLog(dan, team); strings.Contains(log, "EDITED") || !strings.Contains(log, "RANK_CHANGED") {
 		t.Errorf("the log of a later admin = %s, want their promotion without the edit", log)
 	}
-	if s.DeleteAccount(bob); s.CountRowsWith("tulips") > 0 {
+	s.DeleteAccount(bob)
+	if s.CountRowsWith("tulips") > 0 {
 		t.Error("the original has outlived its author")
 	}
 }
@@ -215,10 +227,12 @@ func TestGroups_AdminLogIsReadAndPurgedInPages(t *testing.T) {
 		s.Join(caller(1, fmt.Sprint("p", i)), team)
 	}
 	for user, want := range map[string]int{"": people, "p0": 1} {
-		got, req := 0, &pb.AdminLogRequest{ConversationId: team, UserId: user}
+		got := 0
+		req := &pb.AdminLogRequest{ConversationId: team, UserId: user}
 		for first := true; first || req.Cursor != ""; first = false {
 			page := do[*pb.AdminLogResponse](s, ann, "Groups.AdminLog", req)
-			got, req.Cursor = got+len(page.Acts), page.Cursor
+			got = got + len(page.Acts)
+			req.Cursor = page.Cursor
 		}
 		if got != want {
 			t.Errorf("the log about %q has %d entries, want %d", user, got, want)
@@ -328,7 +342,8 @@ func TestGroups_ServerKeyReadsNoMessageInAdminLog(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	s.SetLimits(map[string]any{"admin_log_originals": true})
-	ann, key := s.SignUp("ann"), entity.KeyCaller(1, "shop", "")
+	ann := s.SignUp("ann")
+	key := entity.KeyCaller(1, "shop", "")
 	tribe := s.createPublicTribe(ann)
 	do[*pb.RevokeResponse](s, key, "Messages.Revoke", &pb.RevokeRequest{ConversationId: tribe, Seq: s.Send(ann, tribe, "canary")})
 	if got := s.adminLog(key, tribe); strings.Contains(got, "canary") || !strings.Contains(s.adminLog(ann, tribe), "canary") {

@@ -45,7 +45,9 @@ func TestGroups_StrangersSeeNoRoleOfAddedMember(t *testing.T) {
 	for _, kind := range []string{"channel", "open group", "closed group"} {
 		t.Run(kind, func(t *testing.T) {
 			s := newServer(t)
-			ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+			ann := s.SignUp("ann")
+			bob := s.SignUp("bob")
+			eve := s.SignUp("eve")
 			s.OpenDirect(ann, eve)
 			id := s.createClosedGroup(eve)
 			open := &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN}
@@ -73,7 +75,8 @@ func TestGroups_StrangersSeeNoRoleOfAddedMember(t *testing.T) {
 					t.Fatal("eve has left it to ann")
 				}
 			}
-			if s.Join(bob, id); kind == "channel" {
+			s.Join(bob, id)
+			if kind == "channel" {
 				do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "bob", Role: pb.Role_ADMIN})
 			}
 			do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
@@ -87,7 +90,9 @@ func TestGroups_StrangersSeeNoRoleOfAddedMember(t *testing.T) {
 func TestGroups_BlockerDoesNotInheritOpenGroup(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	eve := s.SignUp("eve")
 	id := s.createClosedGroup(eve)
 	do[*pb.ChangeGroupResponse](s, eve, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
 	s.Join(ann, id)
@@ -160,7 +165,9 @@ func TestGroups_BlockerGetsNoRoleViaSecondAccount(t *testing.T) {
 	t.Parallel()
 	for _, way := range []string{"gives a role", "leaves", "opens", "is known to ann"} {
 		s := newServer(t)
-		ann, eve, alt := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("alt")
+		ann := s.SignUp("ann")
+		eve := s.SignUp("eve")
+		alt := s.SignUp("alt")
 		s.OpenDirect(ann, eve)
 		s.OpenDirect(alt, eve)
 		id := s.createClosedGroup(eve, "ann", "alt")
@@ -172,12 +179,15 @@ func TestGroups_BlockerGetsNoRoleViaSecondAccount(t *testing.T) {
 		s.Block(ann, eve)
 		do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "alt", Role: pb.Role_OWNER})
 		do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
-		method, req := "Groups.SetRole", entity.Message(raise)
+		method := "Groups.SetRole"
+		req := entity.Message(raise)
 		switch way {
 		case "leaves":
-			method, req = "Groups.Leave", &pb.LeaveRequest{ConversationId: id}
+			method = "Groups.Leave"
+			req = &pb.LeaveRequest{ConversationId: id}
 		case "opens":
-			method, req = "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN}
+			method = "Groups.Change"
+			req = &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN}
 		case "is known to ann":
 			s.OpenDirect(ann, alt)
 		}
@@ -190,12 +200,15 @@ func TestGroups_BlockerGetsNoRoleViaSecondAccount(t *testing.T) {
 func TestGroups_DeclinedInvitationNeedsAnotherInviter(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	alice, bob, eve := s.SignUp("alice"), s.SignUp("bob"), s.SignUp("eve")
+	alice := s.SignUp("alice")
+	bob := s.SignUp("bob")
+	eve := s.SignUp("eve")
 	club := s.createClosedGroup(eve, "alice", "bob")
 	s.Join(bob, club)
 	do[*pb.DeclineInvitationResponse](s, alice, "Groups.Decline", &pb.DeclineInvitationRequest{ConversationId: club})
 	for want, by := range []entity.Caller{eve, bob} {
-		if s.invite(by, club, "alice"); s.invitations(alice) != want {
+		s.invite(by, club, "alice")
+		if s.invitations(alice) != want {
 			t.Errorf("after one by %s alice has %d invitations, want %d", by.User, s.invitations(alice), want)
 		}
 	}
@@ -210,7 +223,8 @@ func TestGroups_StrangerCannotFillInvitations(t *testing.T) {
 		s.createClosedGroup(eve, "alice")
 	}
 	before := s.invitations(alice)
-	if s.createClosedGroup(s.SignUp("bob"), "alice"); s.invitations(alice) != before+1 {
+	s.createClosedGroup(s.SignUp("bob"), "alice")
+	if s.invitations(alice) != before+1 {
 		t.Errorf("alice has %d invitations from eve, and none from bob", before)
 	}
 }
@@ -253,7 +267,9 @@ func TestGroups_NameRejectsNUL(t *testing.T) {
 func TestGroups_BlockedUserCannotEndOthersInvitation(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	alice, bob, eve := s.SignUp("alice"), s.SignUp("bob"), s.SignUp("eve")
+	alice := s.SignUp("alice")
+	bob := s.SignUp("bob")
+	eve := s.SignUp("eve")
 	team := do[*pb.CreateGroupResponse](s, alice, "Groups.Create", &pb.CreateGroupRequest{Name: "team", UserIds: []string{"bob", "eve"}}).ConversationId
 	s.Join(eve, team)
 	do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: "eve"})
@@ -280,7 +296,9 @@ func TestGroups_TransferWorksAtAdminLimit(t *testing.T) {
 func TestGroups_AdminInheritsDespiteBlockingFormerFounder(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, dan, olga := s.SignUp("ann"), s.SignUp("dan"), s.SignUp("olga")
+	ann := s.SignUp("ann")
+	dan := s.SignUp("dan")
+	olga := s.SignUp("olga")
 	s.OpenDirect(ann, dan)
 	s.OpenDirect(olga, dan)
 	id := s.createClosedGroup(dan, "ann", "olga")

@@ -86,7 +86,9 @@ func TestInline_EditHasTheAuthorsRights(t *testing.T) {
 		t.Helper()
 		f.want(reason, bot, &pb.EditInlineMessageRequest{ConversationId: f.group, Seq: seq, Content: pb.TextContent("1 like")})
 	}
-	first, revoked, last := f.send(f.gif), f.send(f.gif), f.send(f.gif)
+	first := f.send(f.gif)
+	revoked := f.send(f.gif)
+	last := f.send(f.gif)
 	edit("message_not_found", f.wiki, first)
 	edit("message_not_found", f.gif, f.Send(f.bob, f.group, "my own words"))
 	edit("", f.gif, first)

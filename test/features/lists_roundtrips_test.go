@@ -37,7 +37,8 @@ func newListFixture(s *server) *listFixture {
 // call makes a request in text format, in which $names stand for the fixture's fields.
 func (f *listFixture) call(c entity.Caller, method, text string) proto.Message {
 	f.T.Helper()
-	tribe, authors := fmt.Sprint("conversation_id: ", f.tribe), ""
+	tribe := fmt.Sprint("conversation_id: ", f.tribe)
+	authors := ""
 	for _, author := range f.authors[:min(len(f.authors), 10)] {
 		authors += fmt.Sprintf(" user_ids: %q", author.User)
 	}
@@ -57,7 +58,8 @@ func (f *listFixture) addAuthor() {
 	f.Join(c, f.tribe)
 	f.showNearby(c.User, cellAt(louvre), 600)
 	own := f.createTribe(c, &pb.CreateTribeRequest{Name: c.User, Tags: []string{"kayak"}})
-	if f.createMeetup(c, own, "Race", pb.Readers_PUBLIC); len(f.authors)%2 == 1 {
+	f.createMeetup(c, own, "Race", pb.Readers_PUBLIC)
+	if len(f.authors)%2 == 1 {
 		f.Join(f.reader, own)
 	}
 	f.createWeeklyMeetup(c, f.tribe, "Training", 2, 10)
@@ -113,7 +115,8 @@ func TestLists_RoundTripsDoNotGrowWithPage(t *testing.T) {
 		}
 	}
 	compare := func(method, request string) protoreflect.Message {
-		want, got := one.call(one.reader, method, request), four.call(four.reader, method, request)
+		want := one.call(one.reader, method, request)
+		got := four.call(four.reader, method, request)
 		if !proto.Equal(got, want) {
 			t.Errorf("%s %s on four stores = %v, want %v", method, request, got, want)
 		}

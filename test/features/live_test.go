@@ -60,7 +60,9 @@ func (w *liveSender) moveTo(to *pb.LivePoint) []*entity.Event {
 
 func TestLive_EndLeavesNoPoint(t *testing.T) {
 	t.Parallel()
-	ann, bob, laptop := caller(1, "ann"), caller(1, "bob"), caller(1, "ann")
+	ann := caller(1, "ann")
+	bob := caller(1, "bob")
+	laptop := caller(1, "ann")
 	laptop.Device = "laptop"
 	calls := func(w *liveSender, who entity.Caller, method string, req entity.Message) {
 		if _, refused := w.Try(who, method, req); refused != nil {
@@ -117,18 +119,22 @@ func TestLive_EndLeavesNoPoint(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newServer(t)
 			conversationID := s.CreateGroup(bob)
-			if s.joinAll(conversationID, "ann"); strings.HasPrefix(name, "direct") {
+			s.joinAll(conversationID, "ann")
+			if strings.HasPrefix(name, "direct") {
 				conversationID = s.OpenDirect(ann, bob)
 			}
 			if name == "expiry" {
 				do[*pb.SetAutoDeleteResponse](s, bob, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: conversationID, Seconds: 600})
 			}
 			s.consentToLive(laptop)
-			w, point := s.startLive(ann, conversationID), string(binary.LittleEndian.AppendUint64(nil, math.Float64bits(canary)))
-			if w.moveNorth(0); s.CountRowsWith(point) != 1 {
+			w := s.startLive(ann, conversationID)
+			point := string(binary.LittleEndian.AppendUint64(nil, math.Float64bits(canary)))
+			w.moveNorth(0)
+			if s.CountRowsWith(point) != 1 {
 				t.Fatalf("%d rows have the point, want 1", s.CountRowsWith(point))
 			}
-			if end(w); s.CountRowsWith(point) != 0 {
+			end(w)
+			if s.CountRowsWith(point) != 0 {
 				t.Errorf("%d rows still have the point", s.CountRowsWith(point))
 			}
 			own, _ := s.Try(laptop, "Live.Own", &pb.OwnLiveRequest{})
@@ -141,7 +147,9 @@ func TestLive_EndLeavesNoPoint(t *testing.T) {
 
 func TestLive_SurvivesChangesToOtherMembers(t *testing.T) {
 	t.Parallel()
-	s, ann, laptop := newServer(t), caller(1, "ann"), caller(1, "ann")
+	s := newServer(t)
+	ann := caller(1, "ann")
+	laptop := caller(1, "ann")
 	laptop.Device = "laptop"
 	conversationID := s.CreateGroup(ann)
 	s.joinAll(conversationID, "bob", "cat")
@@ -165,7 +173,8 @@ func TestLive_ProximityAlertFiresOnce(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	conversationID := s.OpenDirect(caller(1, "ann"), caller(1, "bob"))
-	ann, bob := s.startLive(caller(1, "ann"), conversationID), s.startLive(caller(1, "bob"), conversationID)
+	ann := s.startLive(caller(1, "ann"), conversationID)
+	bob := s.startLive(caller(1, "bob"), conversationID)
 	ann.near = 200
 	for i, step := range []struct {
 		after  time.Duration
@@ -192,7 +201,8 @@ func TestLive_NewDistanceDoesNotRepeatAlert(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	conversationID := s.OpenDirect(caller(1, "ann"), caller(1, "bob"))
-	ann, bob := s.startLive(caller(1, "ann"), conversationID), s.startLive(caller(1, "bob"), conversationID)
+	ann := s.startLive(caller(1, "ann"), conversationID)
+	bob := s.startLive(caller(1, "bob"), conversationID)
 	for i, step := range []struct {
 		near   uint32
 		metres float64
@@ -205,7 +215,8 @@ func TestLive_NewDistanceDoesNotRepeatAlert(t *testing.T) {
 		s.Wait(2 * time.Minute)
 		signals := ann.moveNorth(0)
 		bob.near = step.near
-		if signals = append(signals, bob.moveNorth(step.metres)...); len(signals) > 3 || len(signals) == 3 != step.told {
+		signals = append(signals, bob.moveNorth(step.metres)...)
+		if len(signals) > 3 || len(signals) == 3 != step.told {
 			t.Errorf("step %d has the signals %v, want an alert: %v", i, signals, step.told)
 		}
 	}
@@ -259,7 +270,8 @@ func TestLive_AlertsRevealNothingToExcludedUser(t *testing.T) {
 		if spy.wrote > 0 {
 			t.Errorf("%s: a Move near her has written %d rows", how, spy.wrote)
 		}
-		if signals = append(signals, ann.moveNorth(5000)...); len(signals) != 2 || slices.Contains(signals[1].Audience.Users, spy.who.Number) {
+		signals = append(signals, ann.moveNorth(5000)...)
+		if len(signals) != 2 || slices.Contains(signals[1].Audience.Users, spy.who.Number) {
 			t.Errorf("%s: the signals are %v, want two moves, and hers not for the spy", how, signals)
 		}
 	}
@@ -267,7 +279,8 @@ func TestLive_AlertsRevealNothingToExcludedUser(t *testing.T) {
 
 func TestLive_PointHasNoExtraData(t *testing.T) {
 	t.Parallel()
-	s, secret := newServer(t), []byte("a text that no webhook has checked")
+	s := newServer(t)
+	secret := []byte("a text that no webhook has checked")
 	point := &pb.LivePoint{Latitude: 1}
 	point.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, 9, protowire.BytesType), secret))
 	sent, _ := s.startLive(caller(1, "ann"), s.CreateGroup(caller(1, "ann"))).moveTo(point)[0].Body.(entity.Message).MarshalVT()
@@ -278,7 +291,8 @@ func TestLive_PointHasNoExtraData(t *testing.T) {
 
 func TestLive_LocationsAreLimited(t *testing.T) {
 	t.Parallel()
-	s, ann := newServer(t), caller(1, "ann")
+	s := newServer(t)
+	ann := caller(1, "ann")
 	refuses := func(who entity.Caller, conversationID uint64, want string) {
 		t.Helper()
 		s.consentToLive(who)
@@ -293,7 +307,8 @@ func TestLive_LocationsAreLimited(t *testing.T) {
 	}
 	refuses(ann, s.CreateGroup(ann), "you can share your live location in at most 10 chats at once; stop sharing in one first")
 	for i := range 199 {
-		if s.joinAll(conversationID, fmt.Sprint("guest", i)); i < 19 {
+		s.joinAll(conversationID, fmt.Sprint("guest", i))
+		if i < 19 {
 			s.startLive(caller(1, fmt.Sprint("guest", i)), conversationID)
 		}
 	}
@@ -309,7 +324,9 @@ func TestLive_LocationsAreLimited(t *testing.T) {
 // Otherwise their apps would take it for ended, and offer no way to stop it.
 func TestLive_SenderFindsLocallyDeletedLocation(t *testing.T) {
 	t.Parallel()
-	s, ann, bob := newServer(t), caller(1, "ann"), caller(1, "bob")
+	s := newServer(t)
+	ann := caller(1, "ann")
+	bob := caller(1, "bob")
 	conversationID := s.CreateGroup(ann)
 	s.joinAll(conversationID, "bob", "cat")
 	w := s.startLive(ann, conversationID)
@@ -324,7 +341,8 @@ func TestLive_SenderFindsLocallyDeletedLocation(t *testing.T) {
 func TestLive_EarlyMoveIsIgnored(t *testing.T) {
 	t.Parallel()
 	c := newHostFixture(t)
-	ann, conversationID := c.person(0), c.createGroup("walk", 2)
+	ann := c.person(0)
+	conversationID := c.createGroup("walk", 2)
 	must[*pb.GiveConsentResponse](c, ann, "Consents.Give", &pb.GiveConsentRequest{Purpose: "live_location", Version: 1})
 	seq := must[*pb.StartLiveResponse](c, ann, "Live.Start", &pb.StartLiveRequest{ConversationId: conversationID, Seconds: 60}).Seq
 	for near := range uint32(3) { // Each would be stored.

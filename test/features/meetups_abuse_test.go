@@ -57,7 +57,8 @@ func TestMeetups_OpeningTribeRevealsNoAddressOfMinor(t *testing.T) {
 	}
 	o.WaitAndSettle(time.Second)
 	o.Join(stranger, o.tribe)
-	if _, _ = o.attend(stranger, 1, 0); o.address(stranger) != "" {
+	_, _ = o.attend(stranger, 1, 0)
+	if o.address(stranger) != "" {
 		t.Errorf("a stranger has joined, and reads where a minor will be: %q", o.address(stranger))
 	}
 }
@@ -65,7 +66,9 @@ func TestMeetups_OpeningTribeRevealsNoAddressOfMinor(t *testing.T) {
 func TestMeetups_AddressCannotMessageMinor(t *testing.T) {
 	t.Parallel()
 	o := newMeetupFixture(t, 3, &pb.CreateMeetupRequest{})
-	owner, stranger, kid := o.people[0], o.people[1], o.people[2]
+	owner := o.people[0]
+	stranger := o.people[1]
+	kid := o.people[2]
 	o.correctToMinor(kid)
 	o.seq = o.create(stranger, &pb.CreateMeetupRequest{Seats: 1})
 	if _, refused := o.attend(kid, 1, 0); refused == nil {
@@ -161,7 +164,8 @@ func TestMeetups_SeatRequiresReadAccess(t *testing.T) {
 	}
 	o.Block(o.people[0], o.people[2])
 	o.rsvp(o.people[1], pb.Attendance_NOT_GOING)
-	if o.WaitAndSettle(time.Second); o.get(o.people[3]).Mine.State != pb.Attendance_GOING {
+	o.WaitAndSettle(time.Second)
+	if o.get(o.people[3]).Mine.State != pb.Attendance_GOING {
 		t.Errorf("the next who can read it has %v, and somebody who cannot is told %v", o.get(o.people[3]).Mine, o.notices(o.people[2]))
 	}
 }
@@ -217,7 +221,8 @@ func TestMeetups_BanningModeratorLearnsOfLostSeat(t *testing.T) {
 	o.seq = o.create(o.people[1], &pb.CreateMeetupRequest{})
 	o.rsvp(o.people[0], pb.Attendance_GOING)
 	o.ban(o.people[1])
-	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_CANCELLED) != 1 {
+	o.WaitAndSettle(time.Second)
+	if o.countNotified(pb.PostNotice_CANCELLED) != 1 {
 		t.Errorf("they find %v", o.notices(o.people[0]))
 	}
 }
@@ -232,7 +237,8 @@ func newFullMeetupFixture(t *testing.T) *meetupFixture {
 			o.WaitAndSettle(24 * time.Hour)
 		}
 		day := fmt.Sprintf("2026-01-%02d", 1+i/100)
-		if o.seq = o.create(o.people[1], &pb.CreateMeetupRequest{Seats: 1, Starts: day + "T20:00", Ends: day + "T21:00"}); i >= 180 {
+		o.seq = o.create(o.people[1], &pb.CreateMeetupRequest{Seats: 1, Starts: day + "T20:00", Ends: day + "T21:00"})
+		if i >= 180 {
 			o.rsvp(o.people[1], pb.Attendance_GOING)
 			o.rsvp(o.people[2], pb.Attendance_GOING)
 		}
@@ -250,7 +256,8 @@ func TestMeetups_BusiestMemberLeavesWithinMinimumLimits(t *testing.T) {
 	t.Run("erasure", func(t *testing.T) {
 		o := newFullMeetupFixture(t)
 		o.DeleteAccount(o.people[1])
-		if o.WaitAndSettle(time.Minute); o.CountRowsWith("canary") > 0 {
+		o.WaitAndSettle(time.Minute)
+		if o.CountRowsWith("canary") > 0 {
 			t.Errorf("%d rows still have their addresses", o.CountRowsWith("canary"))
 		}
 	})
@@ -283,7 +290,8 @@ func TestMeetups_RemindsFollowersWithinMinimumLimits(t *testing.T) {
 		o.follow(p, o.people[0].User)
 		o.rsvp(p, pb.Attendance_GOING)
 	}
-	if o.WaitAndSettle(9 * 24 * time.Hour); o.countNotified(pb.PostNotice_TOMORROW) != 120 {
+	o.WaitAndSettle(9 * 24 * time.Hour)
+	if o.countNotified(pb.PostNotice_TOMORROW) != 120 {
 		t.Errorf("%d of 120 were reminded", o.countNotified(pb.PostNotice_TOMORROW))
 	}
 }
@@ -325,7 +333,8 @@ func TestMeetups_RemainingAudienceKeepsSeats(t *testing.T) {
 	o.rsvp(o.people[2], pb.Attendance_GOING)
 	readers := &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{o.people[2].User}}
 	do[*pb.ChangePostResponse](o.server, o.people[0], "Posts.Change", &pb.ChangePostRequest{ConversationId: o.tribe, Seq: o.seq, Readers: readers})
-	if o.WaitAndSettle(time.Second); o.get(o.people[2]).Mine.State != pb.Attendance_GOING {
+	o.WaitAndSettle(time.Second)
+	if o.get(o.people[2]).Mine.State != pb.Attendance_GOING {
 		t.Errorf("the only one who can read it has %v", o.get(o.people[2]).Mine)
 	}
 }

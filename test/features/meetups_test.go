@@ -70,7 +70,8 @@ func TestMeetups_LargeWaitlistIsProcessedInPages(t *testing.T) {
 	if last, next := o.get(o.people[330]), o.get(o.people[331]); last.Going != 330 || last.Address == "" || next.Mine.Place != 1 || next.Address != "" || o.countNotified(pb.PostNotice_SEATED) != 320 {
 		t.Errorf("with 330 seats %d were told, the last to get one has %v, and the next %v", o.countNotified(pb.PostNotice_SEATED), last, next)
 	}
-	if o.WaitAndSettle(9 * 24 * time.Hour); o.countNotified(pb.PostNotice_TOMORROW) != 330 {
+	o.WaitAndSettle(9 * 24 * time.Hour)
+	if o.countNotified(pb.PostNotice_TOMORROW) != 330 {
 		t.Errorf("%d were reminded, want the 330 with seats", o.countNotified(pb.PostNotice_TOMORROW))
 	}
 	o.WaitAndSettle(31 * 24 * time.Hour)
@@ -93,7 +94,8 @@ func TestMeetups_RepeatedReschedulingNotifiesOnce(t *testing.T) {
 	if n := o.countNotified(pb.PostNotice_RESCHEDULED); n != 30 {
 		t.Errorf("the moves themselves have told %d people, want one page", n)
 	}
-	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_RESCHEDULED) != 199 {
+	o.WaitAndSettle(time.Second)
+	if o.countNotified(pb.PostNotice_RESCHEDULED) != 199 {
 		t.Errorf("%d were told, want all 199", o.countNotified(pb.PostNotice_RESCHEDULED))
 	}
 }
@@ -106,7 +108,8 @@ func TestMeetups_DeletionNotifiesAttendees(t *testing.T) {
 	}
 	o.rsvp(o.people[250], pb.Attendance_NOT_GOING)
 	do[*pb.RevokeResponse](o.server, o.people[0], "Messages.Revoke", &pb.RevokeRequest{ConversationId: o.tribe, Seq: o.seq})
-	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_CANCELLED) != 249 || o.CountRowsWith("canary")+o.verify("at the end") > 0 {
+	o.WaitAndSettle(time.Second)
+	if o.countNotified(pb.PostNotice_CANCELLED) != 249 || o.CountRowsWith("canary")+o.verify("at the end") > 0 {
 		t.Errorf("%d were told, want 249; %d rows have the address", o.countNotified(pb.PostNotice_CANCELLED), o.CountRowsWith("canary"))
 	}
 }
@@ -118,7 +121,8 @@ func TestMeetups_ErasureFreesSeatAndDeletesAddress(t *testing.T) {
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	o.rsvp(o.people[2], pb.Attendance_GOING)
 	o.DeleteAccount(o.people[1])
-	if o.WaitAndSettle(time.Second); o.get(o.people[2]).Mine.State != pb.Attendance_GOING {
+	o.WaitAndSettle(time.Second)
+	if o.get(o.people[2]).Mine.State != pb.Attendance_GOING {
 		t.Errorf("the next has %v, want the seat", o.get(o.people[2]).Mine)
 	}
 	o.DeleteAccount(o.people[0])
@@ -133,10 +137,12 @@ func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
 	t.Parallel()
 	long := &pb.CreateMeetupRequest{Description: strings.Repeat("\"🛶", 500), Address: strings.Repeat("🛶", 300), Seats: 1, Recurrence: "FREQ=DAILY;COUNT=53"}
 	o := newMeetupFixture(t, 3, long)
-	seqs, refused := []uint64{o.seq}, (*entity.Error)(nil)
+	seqs := []uint64{o.seq}
+	refused := (*entity.Error)(nil)
 	for refused == nil {
 		var reply proto.Message
-		if reply, refused = o.Try(o.people[0], "Meetups.Create", o.withDefaults(long)); refused == nil {
+		reply, refused = o.Try(o.people[0], "Meetups.Create", o.withDefaults(long))
+		if refused == nil {
 			seqs = append(seqs, reply.(*pb.CreateMeetupResponse).Seq)
 		}
 	}
@@ -163,7 +169,8 @@ func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
 		}
 	}
 	do[*pb.RemoveResponse](o.server, o.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: o.tribe, UserId: o.people[1].User})
-	if o.WaitAndSettle(time.Second); o.get(o.people[2]).Mine.State != pb.Attendance_GOING || o.verify("at the end") > 0 {
+	o.WaitAndSettle(time.Second)
+	if o.get(o.people[2]).Mine.State != pb.Attendance_GOING || o.verify("at the end") > 0 {
 		t.Errorf("the next has %v, want the seat", o.get(o.people[2]).Mine)
 	}
 }
@@ -182,7 +189,8 @@ func TestMeetups_DatesArePaginatedInOrder(t *testing.T) {
 		for _, item := range page.Meetups {
 			got = append(got, fmt.Sprint(item.Title[:1], item.Date))
 		}
-		if req.Cursor = page.Cursor; page.Cursor == "" {
+		req.Cursor = page.Cursor
+		if page.Cursor == "" {
 			break
 		}
 	}
@@ -206,7 +214,9 @@ func TestMeetups_RemovedAttendeeCanBeReadmitted(t *testing.T) {
 func TestMeetups_NewMemberDoesNotSeePrivateAttendee(t *testing.T) {
 	t.Parallel()
 	o := newMeetupFixture(t, 4, &pb.CreateMeetupRequest{})
-	open, reserved, eve := o.people[1], o.people[2], o.people[3]
+	open := o.people[1]
+	reserved := o.people[2]
+	eve := o.people[3]
 	do[*pb.SetPrivacyResponse](o.server, reserved, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEE_PROFILE, Audience: pb.Audience_ACQUAINTED})
 	o.rsvp(open, pb.Attendance_GOING)
 	o.rsvp(reserved, pb.Attendance_GOING)

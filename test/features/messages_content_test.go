@@ -134,7 +134,8 @@ func hasFieldOfType(in, what protoreflect.MessageDescriptor, above []protoreflec
 func TestMessages_FeatureContentIsImmutable(t *testing.T) {
 	t.Parallel()
 	c := newUnreadFixture(t, 1, slices.Concat(feature.All, []entity.Feature{gamesFeature})...)
-	who, text := c.members[0], "a cake"
+	who := c.members[0]
+	text := "a cake"
 	custom := c.Send(who, c.team, "hello") + 2 // After the event of the change.
 	marked := custom + 1
 	do[*pb.ChangeGroupResponse](c.server, who, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: c.team, Announcement: &text})

@@ -34,7 +34,9 @@ func TestMessages_ClearingNeedsRightToRevokeAll(t *testing.T) {
 
 func TestMessages_FormerMemberRevokesOwnWithCopies(t *testing.T) {
 	t.Parallel()
-	ann, bob, cat := caller(1, "ann"), caller(1, "bob"), caller(1, "cat")
+	ann := caller(1, "ann")
+	bob := caller(1, "bob")
+	cat := caller(1, "cat")
 	for name, end := range map[string]func(*server, uint64){
 		"left": func(s *server, team uint64) {
 			do[*pb.LeaveResponse](s, bob, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
@@ -48,7 +50,8 @@ func TestMessages_FormerMemberRevokesOwnWithCopies(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newServer(t)
-			team, chat := s.CreateGroup(ann), s.OpenDirect(ann, cat)
+			team := s.CreateGroup(ann)
+			chat := s.OpenDirect(ann, cat)
 			do[*pb.JoinResponse](s, bob, "Groups.Join", &pb.JoinRequest{ConversationId: team})
 			do[*pb.SetRoleResponse](s, ann, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: "bob", Role: pb.Role_ADMIN})
 			old := s.Send(bob, team, "long ago")
@@ -149,7 +152,8 @@ func TestMessages_ManyDeletionsPersist(t *testing.T) {
 	hidden := map[uint64]bool{}
 	for i := range 600 {
 		if seq := s.Send(alice, ab, fmt.Sprint(i)); i%2 == 0 {
-			deleted, hidden[seq] = append(deleted, seq), true
+			deleted = append(deleted, seq)
+			hidden[seq] = true
 		}
 	}
 	for len(deleted) > 0 {

@@ -72,7 +72,8 @@ func TestMessages_AllCopiesAreDeletedWithOriginal(t *testing.T) {
 	s := newServer(t)
 	s.SetLimits(clearingPolicy)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab, hoard := s.OpenDirect(alice, bob), s.CreateGroup(bob)
+	ab := s.OpenDirect(alice, bob)
+	hoard := s.CreateGroup(bob)
 	for range 10 {
 		s.forwardTo(bob, ab, hoard, slices.Repeat([]uint64{s.Send(bob, ab, "filler")}, 100)...)
 	}
@@ -104,7 +105,8 @@ func TestMessages_MentionsAreErasedWithinMinimumLimits(t *testing.T) {
 func TestMessages_ForwardingTooManyAlbumsGivesAdvice(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, album := s.SignUp("ann"), &pb.Album{}
+	ann := s.SignUp("ann")
+	album := &pb.Album{}
 	for range 10 {
 		album.Items = append(album.Items, &pb.Album_Item{Type: &pb.Album_Item_Image{Image: s.uploadImage(ann).GetImage()}})
 	}

@@ -19,7 +19,9 @@ func (s *server) removals(who entity.Caller) (all []string) {
 func TestModeration_AuthorLearnsOfRemoval(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
-	owner, author, guest := d.people[0], d.people[1], d.people[2]
+	owner := d.people[0]
+	author := d.people[1]
+	guest := d.people[2]
 	post := d.Send(author, d.tribe, "mine")
 	thread := do[*pb.OpenThreadResponse](d.server, guest, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: post}).ConversationId
 	revoke := func(who entity.Caller, in, seq uint64) {
@@ -40,7 +42,9 @@ func TestModeration_AuthorLearnsOfRemoval(t *testing.T) {
 func TestModeration_BlockedModeratorCannotWriteInReasons(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
-	ex, author, guest := d.people[0], d.people[1], d.people[2]
+	ex := d.people[0]
+	author := d.people[1]
+	guest := d.people[2]
 	first, second := d.Send(author, d.tribe, "one"), d.Send(author, d.tribe, "two")
 	do[*pb.SendReportResponse](d.server, guest, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: second, Reason: pb.Case_SPAM})
 	d.Block(author, ex)
@@ -87,7 +91,8 @@ func TestModeration_WonAppealReturnsDeletedFile(t *testing.T) {
 	if staff, own := d.canFetchEvidence(moderator, appeal, ref), d.canFetchEvidence(author, appeal, ref); !staff || own {
 		t.Errorf("during the appeal, access is %t for staff and %t for the author; want only staff", staff, own)
 	}
-	if d.decideReport(moderator, appeal, pb.CaseDecision_LIFT); !d.canFetchEvidence(author, appeal, ref) {
+	d.decideReport(moderator, appeal, pb.CaseDecision_LIFT)
+	if !d.canFetchEvidence(author, appeal, ref) {
 		t.Error("the author cannot download the file after winning the appeal")
 	}
 	d.DeleteAccount(author)

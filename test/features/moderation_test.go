@@ -82,7 +82,8 @@ func TestModeration_TribeReportGoesOnlyToStaff(t *testing.T) {
 	}
 	g.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	g.DeleteAccount(admin)
-	if g.WaitAndSettle(time.Minute); !g.canFetchEvidence(moderator, all[0], cover) {
+	g.WaitAndSettle(time.Minute)
+	if !g.canFetchEvidence(moderator, all[0], cover) {
 		t.Error("the uploader's erasure deleted the cover from an open case")
 	}
 	do[*pb.ChangeTribeResponse](g.server, owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: g.tribe, Visibility: pb.Conversation_HIDDEN})
@@ -94,7 +95,9 @@ func TestModeration_TribeReportGoesOnlyToStaff(t *testing.T) {
 func TestModeration_PageReportsGoToStaff(t *testing.T) {
 	t.Parallel()
 	g := &albumFixture{tribeFixture: &tribeFixture{server: newServer(t)}}
-	star, fan, stranger := g.SignUp("star"), g.SignUp("fan"), g.SignUp("stranger")
+	star := g.SignUp("star")
+	fan := g.SignUp("fan")
+	stranger := g.SignUp("stranger")
 	g.tribe = do[*pb.OpenPageResponse](g.server, star, "Pages.Open", &pb.OpenPageRequest{}).ConversationId
 	g.openTo(star, pb.Audience_EVERYBODY)
 	g.follow(fan, "star")
@@ -120,7 +123,8 @@ func TestModeration_PageReportsGoToStaff(t *testing.T) {
 	}
 	g.DeleteAccount(star)
 	g.decideReport(moderator, all[2], pb.CaseDecision_REMOVE)
-	if g.WaitAndSettle(time.Minute); g.CountRowsWith("Caves")+g.CountRows("IndexedBlob") > 0 {
+	g.WaitAndSettle(time.Minute)
+	if g.CountRowsWith("Caves")+g.CountRows("IndexedBlob") > 0 {
 		t.Error("the evidence of closed cases has outlived the erasure of the owner")
 	}
 }
@@ -174,8 +178,10 @@ func TestModeration_500ReportsMakeOneCase(t *testing.T) {
 func TestModeration_ReportedForwardOutlivesOriginal(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
-	author, spreader := g.SignUp("author"), g.people[1]
-	direct, image := g.OpenDirect(author, spreader), g.uploadImage(author)
+	author := g.SignUp("author")
+	spreader := g.people[1]
+	direct := g.OpenDirect(author, spreader)
+	image := g.uploadImage(author)
 	seq := do[*pb.SendResponse](g.server, author, "Messages.Send", &pb.SendRequest{ConversationId: direct, Content: image}).Seq
 	group := do[*pb.CreateTribeGroupResponse](g.server, spreader, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: g.tribe, Name: "crew"}).ConversationId
 	g.Join(g.people[2], group)
@@ -189,7 +195,8 @@ func TestModeration_ReportedForwardOutlivesOriginal(t *testing.T) {
 	if !c.Entries[0].Evidence.Forwarded || !g.canFetchEvidence(g.people[0], c, ref) {
 		t.Errorf("the case is %v, want a forwarded image that can be fetched", c)
 	}
-	if g.decideReport(g.people[0], c, pb.CaseDecision_DISMISS); g.CountRowsWith(ref)+g.CountRows("IndexedBlob") > 0 {
+	g.decideReport(g.people[0], c, pb.CaseDecision_DISMISS)
+	if g.CountRowsWith(ref)+g.CountRows("IndexedBlob") > 0 {
 		t.Error("the image has outlived the dismissal")
 	}
 }
@@ -237,7 +244,9 @@ func TestModeration_BlockedStrangerCannotWriteInReports(t *testing.T) {
 func TestModeration_AnyModeratorsBlockDropsReportText(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 23)
-	owner, author, admins := d.people[0], d.people[1], d.people[2:]
+	owner := d.people[0]
+	author := d.people[1]
+	admins := d.people[2:]
 	for _, admin := range admins {
 		do[*pb.SetRoleResponse](d.server, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: admin.User, Role: pb.Role_ADMIN})
 	}
@@ -256,7 +265,10 @@ func TestModeration_AnyModeratorsBlockDropsReportText(t *testing.T) {
 func TestModeration_MildReportsDoNotDisplaceSevereOne(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 4)
-	owner, friend, puppet, witness := d.people[0], d.people[1], d.people[2], d.people[3]
+	owner := d.people[0]
+	friend := d.people[1]
+	puppet := d.people[2]
+	witness := d.people[3]
 	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: friend.User, Give: []uint32{1}})
 	for range 20 {
 		d.sendReport(puppet, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.Send(owner, d.tribe, "harmless")})

@@ -23,7 +23,8 @@ func TestNearby_FiltersApplyBeforePaging(t *testing.T) {
 	s.showNearby("ann", cellAt(louvre), 0)
 	for i := range 110 {
 		id := fmt.Sprint("user", i)
-		if s.showNearby(id, cellAt(louvre), 0); i%2 == 0 {
+		s.showNearby(id, cellAt(louvre), 0)
+		if i%2 == 0 {
 			do[*pb.ChangeProfileResponse](s, caller(1, id), "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &id, Avatar: new("img/7")})
 		}
 	}
@@ -36,7 +37,8 @@ func TestNearby_FiltersApplyBeforePaging(t *testing.T) {
 
 func TestNearby_RecheckCoversOnlyListedUsers(t *testing.T) {
 	t.Parallel()
-	s, ann := newServer(t), caller(1, "ann")
+	s := newServer(t)
+	ann := caller(1, "ann")
 	for _, id := range []string{"ann", "bob", "cat", "dan"} {
 		s.showNearby(id, cellAt(louvre), 0)
 	}
@@ -44,7 +46,8 @@ func TestNearby_RecheckCoversOnlyListedUsers(t *testing.T) {
 	do[*pb.HideNearbyResponse](s, caller(1, "bob"), "Nearby.Hide", &pb.HideNearbyRequest{})
 	s.Block(caller(1, "cat"), ann)
 	gone := do[*pb.RecheckNearbyResponse](s, ann, "Nearby.Recheck", req).GoneUserIds
-	if slices.Sort(gone); !slices.Equal(gone, []string{"bob", "cat"}) {
+	slices.Sort(gone)
+	if !slices.Equal(gone, []string{"bob", "cat"}) {
 		t.Errorf("gone = %q, want bob and cat", gone)
 	}
 

@@ -38,13 +38,20 @@ func TestNearby_WorksAtGridIrregularities(t *testing.T) {
 // Such a phone neither puts off its tick nor brings it forward, and leaves no rows behind.
 func TestNearby_FrequentMovesShowOnlyAtTicks(t *testing.T) {
 	t.Parallel()
-	s, me, here := newServer(t), caller(1, ann), geo.At(louvre, geo.Finest)
+	s := newServer(t)
+	me := caller(1, ann)
+	here := geo.At(louvre, geo.Finest)
 	rows := func() (n int) {
-		_ = s.Rows().Scan(nil, nil, false, func(_, _ []byte) bool { n++; return true }) // A model does not fail.
+		_ = s.Rows().Scan(nil, nil, false, func(_, _ []byte) bool {
+			n++
+			return true
+		}) // A model does not fail.
 		return n
 	}
 	s.showNearby(ann, here.String(), 0)
-	before, shown, changes := rows(), here, 0
+	before := rows()
+	shown := here
+	changes := 0
 	for i, end := 0, s.Now().Add(45*time.Minute); s.Now().Before(end); i++ { // Each call takes a second.
 		do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: shown.WithNeighbours()[1+i%6].String()})
 		s.Wait(0)

@@ -19,7 +19,8 @@ func (s *server) setInterests(user string, tags ...string) []string {
 
 func (s *server) findAllNearby(user string) (all []*pb.NearbyPerson) {
 	for page := s.findNearby(user, ""); ; page = s.findNearby(user, page.Cursor) {
-		if all = append(all, page.People...); page.Cursor == "" {
+		all = append(all, page.People...)
+		if page.Cursor == "" {
 			return all
 		}
 	}
@@ -27,7 +28,9 @@ func (s *server) findAllNearby(user string) (all []*pb.NearbyPerson) {
 
 func TestNearby_InterestsChangeOnlyOrder(t *testing.T) {
 	t.Parallel()
-	s, tags, has := newServer(t), []string{"chess", "go", "tea"}, map[string]int{}
+	s := newServer(t)
+	tags := []string{"chess", "go", "tea"}
+	has := map[string]int{}
 	s.showNearby(ann, cellAt(louvre), 0)
 	for i := range 230 {
 		fan := fmt.Sprint("fan", i)
@@ -111,7 +114,8 @@ func TestNearby_DeletedInterestIsInNoRow(t *testing.T) {
 		s := newServer(t)
 		s.setInterests(ann, canary)
 		there := s.AnyRowHas([]byte(canary))
-		if ends(s); !there || s.AnyRowHas([]byte(canary)) {
+		ends(s)
+		if !there || s.AnyRowHas([]byte(canary)) {
 			t.Errorf("%s: a row had the tag before: %v, and has it now: %v", name, there, s.AnyRowHas([]byte(canary)))
 		}
 	}

@@ -48,8 +48,10 @@ func withAndWithout(t *testing.T, id mutant.ID, attack func(*testing.T, mutant.I
 // spyOn returns all that an attacker gets, who has accounts all around a place and asks with them each minute,
 // while somebody goes where they go.
 func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target func(minute int) geo.Point) (answers []string) {
-	s, reach := newServer(t), 1
-	if s.Mutant = mutant.Activate(id); *longAttack {
+	s := newServer(t)
+	reach := 1
+	s.Mutant = mutant.Activate(id)
+	if *longAttack {
 		reach = 3
 	}
 	var spies []string
@@ -69,7 +71,8 @@ func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target fun
 		do[*pb.MoveNearbyResponse](s, caller(1, "target"), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(target(minute))})
 		for _, spy := range spies {
 			b, _ := s.findNearby(spy, "").MarshalVT()
-			if answers = append(answers, string(b)); !bytes.Contains(b, []byte("target")) {
+			answers = append(answers, string(b))
+			if !bytes.Contains(b, []byte("target")) {
 				t.Fatalf("%s does not see the target, so the attack proves nothing", spy)
 			}
 		}
@@ -113,12 +116,14 @@ func TestNearby_AttackFindsNoMinuteOfCrossing(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	const minutes, ticks = 31, 3 // So many of them end the minutes that are tried, or lie between.
-	beyond, step := geo.Point{Lat: 48.861, Lng: 2.352}, 6
+	beyond := geo.Point{Lat: 48.861, Lng: 2.352}
+	step := 6
 	if *longAttack {
 		step = 1
 	}
 	withAndWithout(t, mutant.MoveShownAtOnce, func(t *testing.T, id mutant.ID) {
-		worlds, apart := 0, map[string]bool{}
+		worlds := 0
+		apart := map[string]bool{}
 		for crosses := 1; crosses < minutes; crosses += step {
 			worlds++
 			apart[strings.Join(spyOn(t, id, louvre, minutes+15, func(minute int) geo.Point {
@@ -138,7 +143,8 @@ func TestNearby_AttackFindsNoMinuteOfCrossing(t *testing.T) {
 // A timer can be late. If the next move then took the place of the one that is due, others would see that minute.
 func TestNearby_DueMoveSurvivesNextMove(t *testing.T) {
 	t.Parallel()
-	s, me := newServer(t), caller(1, ann)
+	s := newServer(t)
+	me := caller(1, ann)
 	s.showNearby(ann, cellAt(louvre), 0)
 	first := do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(geo.Point{Lat: 48.861, Lng: 2.352})})
 	s.Wait(time.UnixMilli(first.From).Sub(s.Now()) - time.Millisecond) // The next call is after the tick, and before the timer.
@@ -151,7 +157,9 @@ func TestNearby_DueMoveSurvivesNextMove(t *testing.T) {
 func TestNearby_FindMatchesFullScan(t *testing.T) {
 	t.Parallel()
 	const people = 20
-	r, s, compared := rand.New(rand.NewPCG(1, 9)), newServer(t), 0
+	r := rand.New(rand.NewPCG(1, 9))
+	s := newServer(t)
+	compared := 0
 	anybody := func() string { return fmt.Sprint("u", r.IntN(people)) }
 	cell := func() string {
 		return geo.At(geo.Point{Lat: 48.86 + r.NormFloat64()*.08, Lng: 2.35 + r.NormFloat64()*.12}, min(geo.Finest, geo.Coarsest+r.IntN(9))).String()
@@ -174,7 +182,10 @@ func TestNearby_FindMatchesFullScan(t *testing.T) {
 			s.Try(caller(1, anybody()), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cell()})
 		}
 		s.Wait(time.Duration(r.IntN(1500)) * time.Second)
-		where, me, got, want := scan(), anybody(), map[string]uint32{}, map[string]uint32{}
+		where := scan()
+		me := anybody()
+		got := map[string]uint32{}
+		want := map[string]uint32{}
 		s.Wait(0)
 		reply, _ := s.Try(caller(1, me), "Nearby.Find", &pb.FindNearbyRequest{})
 		if where[me] == 0 || !maps.Equal(where, scan()) { // Each call takes a second, and somebody's tick was among them.
@@ -188,7 +199,8 @@ func TestNearby_FindMatchesFullScan(t *testing.T) {
 				want[who] = km
 			}
 		}
-		if compared += len(want); !maps.Equal(got, want) {
+		compared += len(want)
+		if !maps.Equal(got, want) {
 			t.Fatalf("%s finds %v, want %v", me, got, want)
 		}
 	}
@@ -199,7 +211,8 @@ func TestNearby_FindMatchesFullScan(t *testing.T) {
 
 func TestNearby_PagesListVisibleUsersOnce(t *testing.T) {
 	t.Parallel()
-	s, next := newServer(t), cellAt(geo.Point{Lat: 48.861, Lng: 2.352})
+	s := newServer(t)
+	next := cellAt(geo.Point{Lat: 48.861, Lng: 2.352})
 	s.showNearby(ann, cellAt(louvre), 0)
 	s.showNearby("bob", cellAt(louvre), 0)
 	for i := range 230 {
@@ -258,10 +271,12 @@ func TestNearby_NoRowKeepsPastLocation(t *testing.T) {
 			}
 			s.showNearby(ann, cells[0].String(), 0)
 			do[*pb.MoveNearbyResponse](s, caller(1, ann), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cells[1].String()})
-			if s.Wait(15 * time.Minute); knows(cells[0]) || !knows(cells[1]) {
+			s.Wait(15 * time.Minute)
+			if knows(cells[0]) || !knows(cells[1]) {
 				t.Errorf("after her move the rows know the first area: %v, and the second: %v", knows(cells[0]), knows(cells[1]))
 			}
-			if ends(s); knows(cells[1]) {
+			ends(s)
+			if knows(cells[1]) {
 				t.Error("the rows still know her area")
 			}
 		})

@@ -70,7 +70,8 @@ func TestNotices_DeletedWithLastCause(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	tribe, _, thread := p.createMutedThread()
-	first, second := p.say("ann", thread, "@bob one"), p.say("ann", thread, "@bob two")
+	first := p.say("ann", thread, "@bob one")
+	second := p.say("ann", thread, "@bob two")
 	p.want("two mentions", mentioned)
 	p.revoke(thread, first)
 	p.want("one is left")
@@ -134,7 +135,8 @@ func TestNotices_MemberCannotSpamPushes(t *testing.T) {
 			p.WaitAndSettle(time.Second)
 			pester(p, tribe, first, i)
 		}
-		if p.deliverAll(); p.rung > 4 {
+		p.deliverAll()
+		if p.rung > 4 {
 			t.Errorf("%s: it has rung %d times in a minute, want at most 4", name, p.rung)
 		}
 	}
@@ -174,12 +176,14 @@ func TestNotices_MembersLearnOfDissolution(t *testing.T) {
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
 	p.WaitAndSettle(time.Second)
-	if p.want("dissolved", "Paddlers|One of your tribes was deleted"); !isOff() {
+	p.want("dissolved", "Paddlers|One of your tribes was deleted")
+	if !isOff() {
 		t.Error("a meetup after the end of its tribe is still on")
 	}
 	p.run("ann", "Tribes.Restore", "conversation_id: %d", tribe)
 	p.WaitAndSettle(time.Second)
-	if p.want("restored", retracted); isOff() {
+	p.want("restored", retracted)
+	if isOff() {
 		t.Error("the meetup stays off")
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
@@ -316,7 +320,8 @@ func TestNotices_BlockDropsInvitationDespiteAnother(t *testing.T) {
 	}
 	p.run("bob", "Privacy.Block", `user_id: "eve"`)
 	p.WaitAndSettle(time.Hour)
-	if p.deliverAll(); p.rung != 1 {
+	p.deliverAll()
+	if p.rung != 1 {
 		t.Errorf("it has rung %d times, want once: for the invitation of ann", p.rung)
 	}
 }
@@ -352,7 +357,8 @@ func TestNotices_ModerationQueuePushesOncePerNight(t *testing.T) {
 	for hour := range 13 {
 		p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
 		p.run("eve", "Groups.WithdrawRequest", "conversation_id: %d", tribe)
-		if p.deliverAll(); p.rung != 1+hour/12 {
+		p.deliverAll()
+		if p.rung != 1+hour/12 {
 			t.Fatalf("after %d hours it has rung %d times", hour, p.rung)
 		}
 		p.WaitAndSettle(time.Hour + time.Second)
@@ -402,16 +408,19 @@ func TestNotices_NextRequestNotifiesAfterOthersDecision(t *testing.T) {
 		p.run("bob", "Groups.Decide", `conversation_id: %d user_id: "ann" approve: true`, tribe)
 		p.run("bob", "Groups.SetRole", `conversation_id: %d user_id: "ann" role: ADMIN`, tribe)
 		p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
-		if p.deliverAll(); looks {
+		p.deliverAll()
+		if looks {
 			p.run("bob", "Notices.MarkSeen", "")
 		}
 		p.run("ann", "Groups.Decide", `conversation_id: %d user_id: "eve"`, tribe)
 		p.deliverAll()
 		before := p.rung
-		if p.run("cat", "Groups.AskToJoin", "conversation_id: %d", tribe); !looks {
+		p.run("cat", "Groups.AskToJoin", "conversation_id: %d", tribe)
+		if !looks {
 			p.WaitAndSettle(time.Hour + time.Second)
 		}
-		if p.deliverAll(); p.rung != before+1 {
+		p.deliverAll()
+		if p.rung != before+1 {
 			t.Errorf("if he looks (%t), the next request rings %d times, want once", looks, p.rung-before)
 		}
 	}

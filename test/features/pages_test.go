@@ -22,11 +22,13 @@ func TestPages_FormerFollowerReadsAsStranger(t *testing.T) {
 	address := func(kind pb.Readers_Kind) {
 		do[*pb.ChangePostResponse](s, ann, "Posts.Change", &pb.ChangePostRequest{ConversationId: page, Seq: diary, Readers: &pb.Readers{Kind: kind}})
 	}
-	if address(pb.Readers_ONLY_ME); strings.Count(fmt.Sprint(s.texts(bob, page)), "canary") != 1 {
+	address(pb.Readers_ONLY_ME)
+	if strings.Count(fmt.Sprint(s.texts(bob, page)), "canary") != 1 {
 		t.Fatalf("a follower reads %q", s.texts(bob, page))
 	}
 	s.Block(ann, bob)
-	if address(pb.Readers_MEMBERS); strings.Contains(fmt.Sprint(s.texts(bob, page)), "canary") || s.canForward(bob, page, diary) {
+	address(pb.Readers_MEMBERS)
+	if strings.Contains(fmt.Sprint(s.texts(bob, page)), "canary") || s.canForward(bob, page, diary) {
 		t.Errorf("after the block they read %q, or can forward it", s.texts(bob, page))
 	}
 }
@@ -34,7 +36,9 @@ func TestPages_FormerFollowerReadsAsStranger(t *testing.T) {
 func TestPages_HiddenFollowsAreInNoList(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, star := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("star")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	star := s.SignUp("star")
 	for _, c := range []entity.Caller{ann, star} {
 		for _, act := range []pb.PrivacyAction{pb.PrivacyAction_FOLLOW, pb.PrivacyAction_SEE_FOLLOWS} {
 			do[*pb.SetPrivacyResponse](s, c, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: pb.Audience_EVERYBODY})

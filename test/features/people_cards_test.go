@@ -108,7 +108,9 @@ func TestPeople_BioInheritsAvatarRule(t *testing.T) {
 
 func TestPeople_ProfileHasOnlyOwnersNumber(t *testing.T) {
 	t.Parallel()
-	s, me, other := newObserverFixture(t), caller(1, ann), "+15550000008"
+	s := newObserverFixture(t)
+	me := caller(1, ann)
+	other := "+15550000008"
 	if _, refused := s.Try(me, "Profiles.Change", &pb.ChangeProfileRequest{PhoneNumber: &other}); refused == nil {
 		t.Error("ann shows somebody else's number")
 	}
@@ -122,7 +124,9 @@ func TestPeople_ProfileHasOnlyOwnersNumber(t *testing.T) {
 func TestPeople_BioOfBlockedUserIsHidden(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, ex, bio := s.SignUp("ann"), s.SignUp("ex"), "Ann, answer me"
+	ann := s.SignUp("ann")
+	ex := s.SignUp("ex")
+	bio := "Ann, answer me"
 	s.Send(ex, s.OpenDirect(ann, ex), "hi")
 	s.Block(ann, ex)
 	do[*pb.ChangeProfileResponse](s, ex, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &ex.User, Bio: &bio})

@@ -28,7 +28,8 @@ func TestPersonNotices_EndWithTheRelationship(t *testing.T) {
 	t.Parallel()
 	type call [3]string // user, method, request
 	const toAnn, toBob = `user_id: "ann"`, `user_id: "bob"`
-	request, follow := call{"ann", "Friends.SendRequest", toBob}, call{"ann", "Pages.Follow", toBob}
+	request := call{"ann", "Friends.SendRequest", toBob}
+	follow := call{"ann", "Pages.Follow", toBob}
 	for _, c := range []struct {
 		phrase, undo string
 		calls        []call
@@ -40,7 +41,8 @@ func TestPersonNotices_EndWithTheRelationship(t *testing.T) {
 		{"Asked to follow you", "Pages.Unfollow", []call{{"bob", "Privacy.Set", "act: FOLLOW audience: FRIENDS"}, follow}},
 	} {
 		for _, end := range []call{{"ann", c.undo, toBob}, {"bob", "Privacy.Block", toAnn}, {"ann", "Accounts.Delete", toAnn}} {
-			p, when := newPushFixture(t), c.phrase+", "+end[1]
+			p := newPushFixture(t)
+			when := c.phrase + ", " + end[1]
 			run := func(calls ...call) {
 				for _, one := range calls {
 					p.run(one[0], one[1], "%s", one[2])
@@ -74,7 +76,8 @@ func TestPersonNotices_FollowPushSettings(t *testing.T) {
 	p.want("blocked")
 	p.run("bob", "Push.SetSettings", "settings {muted_people: FRIEND_REQUEST}")
 	p.run("cat", "Friends.SendRequest", `user_id: "bob"`)
-	if p.want("muted"); len(p.personNotices("bob")) != 1 {
+	p.want("muted")
+	if len(p.personNotices("bob")) != 1 {
 		t.Errorf("got the notices %v, want cat's", p.personNotices("bob"))
 	}
 	p.run("bob", "Push.SetSettings", "settings {preview: NOTHING}")
@@ -126,7 +129,8 @@ func TestPersonNotices_ContactJoinedOnlyIfDiscoverable(t *testing.T) {
 		case "book deleted":
 			p.run("bob", "Contacts.Forget", "")
 		}
-		if p.WaitAndSettle(13 * time.Hour); state != "discoverable" {
+		p.WaitAndSettle(13 * time.Hour)
+		if state != "discoverable" {
 			p.want(state)
 			continue
 		}
@@ -150,7 +154,8 @@ func TestContacts_InvitationCounts(t *testing.T) {
 			for _, c := range page.Contacts {
 				got[c.MinContacts]++
 			}
-			if req.Cursor = page.Cursor; page.Cursor == "" {
+			req.Cursor = page.Cursor
+			if page.Cursor == "" {
 				break
 			}
 		}

@@ -22,7 +22,8 @@ func TestPins_LargestMessagesCanBeListed(t *testing.T) {
 		if page.SizeVT() > 128<<10 {
 			t.Fatalf("a page has %d bytes", page.SizeVT())
 		}
-		pins, more = pins+len(page.Pins), page.More
+		pins = pins + len(page.Pins)
+		more = page.More
 		before = page.Pins[len(page.Pins)-1].Message.Seq
 	}
 	if pins != 20 {

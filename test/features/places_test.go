@@ -26,7 +26,9 @@ func (s *server) placesAround(at geo.Point, limit uint32) (all []*pb.Place) {
 	s.T.Helper()
 	for req := (&pb.AroundPlacesRequest{District: geo.At(at, geo.Coarsest).District(), Limit: limit}); ; {
 		page := do[*pb.AroundPlacesResponse](s, caller(1, "stranger"), "Places.Around", req)
-		if all, req.Cursor = append(all, page.Places...), page.Cursor; req.Cursor == "" {
+		all = append(all, page.Places...)
+		req.Cursor = page.Cursor
+		if req.Cursor == "" {
 			return all
 		}
 	}
@@ -81,7 +83,8 @@ func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
 					})
 					return tables
 				}
-				point, told := binary.LittleEndian.AppendUint64(nil, math.Float64bits(louvre.Lat)), 0
+				point := binary.LittleEndian.AppendUint64(nil, math.Float64bits(louvre.Lat))
+				told := 0
 				if len(rows()) != 3 || !s.AnyRowHas(point) {
 					t.Fatalf("the place has the rows %v", rows())
 				}
@@ -90,7 +93,8 @@ func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
 						told++
 					}
 				}
-				if ends(s, id); len(rows()) > 0 || s.AnyRowHas(point) || told != 1 {
+				ends(s, id)
+				if len(rows()) > 0 || s.AnyRowHas(point) || told != 1 {
 					t.Errorf("rows of %v are left, one has the point: %v, and the members were told %d times", rows(), s.AnyRowHas(point), told)
 				}
 			})
@@ -119,7 +123,9 @@ func TestPlaces_EmptyGroupsRankLast(t *testing.T) {
 		spammer := fmt.Sprint("spammer", i/5)
 		s.putPlace(spammer, s.groupForMap(caller(1, spammer)), louvre, 0)
 	}
-	joined, invited, left := s.groupForMap(caller(1, ann)), s.createChannel(caller(1, ann)), s.createChannel(caller(1, ann))
+	joined := s.groupForMap(caller(1, ann))
+	invited := s.createChannel(caller(1, ann))
+	left := s.createChannel(caller(1, ann))
 	var guests []string
 	for i := range 8 {
 		guests = append(guests, fmt.Sprint("guest", i))
@@ -131,7 +137,8 @@ func TestPlaces_EmptyGroupsRankLast(t *testing.T) {
 	}
 	do[*pb.InviteResponse](s, caller(1, ann), "Groups.Invite", &pb.InviteRequest{ConversationId: invited, UserIds: guests[:4]})
 	for i, guest := range guests {
-		if s.joinAs(guest, joined); i > 0 {
+		s.joinAs(guest, joined)
+		if i > 0 {
 			do[*pb.LeaveResponse](s, caller(1, guest), "Groups.Leave", &pb.LeaveRequest{ConversationId: left})
 		}
 	}
@@ -171,7 +178,8 @@ func TestPlaces_MinorGetsPointOnlyAsMember(t *testing.T) {
 	if got := do[*pb.GetPlaceResponse](s, mia, "Places.Get", get); got.Place != nil {
 		t.Errorf("a minor who has found the channel gets %v", got)
 	}
-	if s.joinAs("mia", channel); do[*pb.GetPlaceResponse](s, mia, "Places.Get", get).Place == nil {
+	s.joinAs("mia", channel)
+	if do[*pb.GetPlaceResponse](s, mia, "Places.Get", get).Place == nil {
 		t.Error("a member does not get it")
 	}
 }

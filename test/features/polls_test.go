@@ -46,7 +46,8 @@ func TestPolls_VoterPagesFitMinimumLimits(t *testing.T) {
 	n := 0
 	for cursor, more := "", true; more; more = cursor != "" {
 		page := do[*pb.PollVotersResponse](d.server, d.people[1], "Polls.Voters", &pb.PollVotersRequest{ConversationId: d.tribe, Seq: poll, Cursor: cursor})
-		n, cursor = n+len(page.Voters), page.Cursor
+		n = n + len(page.Voters)
+		cursor = page.Cursor
 	}
 	if n != 109 {
 		t.Errorf("the pages have %d voters, want 109", n)

@@ -20,11 +20,13 @@ func (d *tribeFixture) postHashtag(who entity.Caller, hashtag string, readers pb
 // hashtagPages returns the seqs and the cursor of each page with a hashtag.
 func (d *tribeFixture) hashtagPages(who entity.Caller, hashtag string) (pages []string) {
 	for req := (&pb.ListPostsRequest{ConversationId: d.tribe, Hashtag: hashtag}); len(pages) == 0 || req.Cursor != ""; {
-		page, seqs := do[*pb.ListPostsResponse](d.server, who, "Posts.List", req), []uint64{}
+		page := do[*pb.ListPostsResponse](d.server, who, "Posts.List", req)
+		seqs := []uint64{}
 		for _, post := range page.Posts {
 			seqs = append(seqs, post.Seq)
 		}
-		pages, req.Cursor = append(pages, fmt.Sprint(seqs, page.Cursor)), page.Cursor
+		pages = append(pages, fmt.Sprint(seqs, page.Cursor))
+		req.Cursor = page.Cursor
 	}
 	return pages
 }
@@ -34,7 +36,9 @@ func TestPosts_CursorRevealsNoHiddenHashtag(t *testing.T) {
 	t.Parallel()
 	pages := func(secret string) string {
 		d := newTribeFixture(t, 3)
-		ann, eve, second := d.people[0], d.people[1], d.people[2]
+		ann := d.people[0]
+		eve := d.people[1]
+		second := d.people[2]
 		d.postHashtag(ann, secret, pb.Readers_ONLY_ME)
 		for range 200 {
 			d.postHashtag(second, "#pregnant", pb.Readers_ONLY_ME)
@@ -60,7 +64,8 @@ func TestPosts_HashtagAlbumAndFileListsSpanLongLog(t *testing.T) {
 	if got, want := fmt.Sprint(d.hashtagPages(d.people[1], "caves")), fmt.Sprintf("[[%d]%s [%d]]", last, entity.Cursor(4096), first); got != want {
 		t.Errorf("the pages are %s, want %s", got, want)
 	}
-	albums, files := &pb.ListAlbumsResponse{}, &pb.SharedFilesResponse{}
+	albums := &pb.ListAlbumsResponse{}
+	files := &pb.SharedFilesResponse{}
 	for page := range 2 {
 		albums = do[*pb.ListAlbumsResponse](d.server, d.people[1], "Albums.List", &pb.ListAlbumsRequest{ConversationId: d.tribe, Cursor: albums.Cursor})
 		files = do[*pb.SharedFilesResponse](d.server, d.people[1], "Files.Shared", &pb.SharedFilesRequest{ConversationId: d.tribe, Before: files.Before})

@@ -36,7 +36,9 @@ func textWithEntity(text, kind, value string) *pb.Content {
 func TestPosts_StrangerCannotChooseMinorAsReader(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 4)
-	kid, eve, bob := d.people[1], d.people[2], d.people[3]
+	kid := d.people[1]
+	eve := d.people[2]
+	bob := d.people[3]
 	d.correctToMinor(bob)
 	d.correctToMinor(kid)
 	d.befriendIfHeard(kid, bob)
@@ -103,7 +105,8 @@ func TestPosts_BannedAuthorLearnsNoMembers(t *testing.T) {
 
 func TestPosts_PublicPageNeedsInformedAuthor(t *testing.T) {
 	t.Parallel()
-	d, nobody := newTribeFixture(t, 2), entity.Caller{Tenant: 1, Number: 77}
+	d := newTribeFixture(t, 2)
+	nobody := entity.Caller{Tenant: 1, Number: 77}
 	told := d.post
 	onWeb := func() (seqs []uint64) {
 		for _, post := range do[*pb.ListPostsResponse](d.server, nobody, "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}).Posts {
@@ -214,7 +217,8 @@ func TestPosts_MinorReadsFollowerPostsOnlyFromFriends(t *testing.T) {
 		t.Error("a minor cannot follow, or reads it")
 	}
 	do[*pb.SendFriendResponse](s, kim, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "eve"})
-	if do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"}); !d.canRead(kim, post) {
+	do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"})
+	if !d.canRead(kim, post) {
 		t.Error("a friend does not read it")
 	}
 }

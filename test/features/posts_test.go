@@ -123,14 +123,16 @@ func TestPosts_HiddenPostsAreSkippedInPages(t *testing.T) {
 	for range 6000 {
 		do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent("mine"), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
 	}
-	last, at := s.Send(eve, tribe, "for all"), uint64(0)
+	last := s.Send(eve, tribe, "for all")
+	at := uint64(0)
 	pol, _ := policy.Profile("dev")
 	for more := true; more; {
 		page := s.Registry.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &pol, at, 64)
 		if page.Err != nil || page.Through > at+500 {
 			t.Errorf("the page after %d reaches %d (%v)", at, page.Through, page.Err)
 		}
-		at, more = page.Through, page.More
+		at = page.Through
+		more = page.More
 	}
 	if at != last {
 		t.Errorf("the recovery ends at %d, want %d", at, last)
@@ -164,7 +166,8 @@ func TestPosts_ListSkipsLongHiddenRange(t *testing.T) {
 	var got []int
 	for req := (&pb.ListPostsRequest{ConversationId: d.tribe}); len(got) == 0 || req.Cursor != ""; {
 		page := do[*pb.ListPostsResponse](d.server, d.people[2], "Posts.List", req)
-		got, req.Cursor = append(got, len(page.Posts)), page.Cursor
+		got = append(got, len(page.Posts))
+		req.Cursor = page.Cursor
 	}
 	if !slices.Equal(got, []int{1, 1, 1}) {
 		t.Errorf("the pages have %v posts, want three with one each", got)

@@ -138,7 +138,8 @@ func TestPrivacy_BlockedUserCannotProtectMessages(t *testing.T) {
 		s := newServer(t)
 		ann, eve := s.SignUp("ann"), s.SignUp("eve")
 		chat := s.OpenDirect(ann, eve)
-		threat, protect := s.Send(eve, chat, "a threat"), &pb.SetProtectedRequest{ConversationId: chat, On: true}
+		threat := s.Send(eve, chat, "a threat")
+		protect := &pb.SetProtectedRequest{ConversationId: chat, On: true}
 		if before {
 			do[*pb.SetProtectedResponse](s, eve, "Modes.SetProtected", protect)
 		}
@@ -166,7 +167,9 @@ func TestPrivacy_BlockedUserCannotHandChannelToBlocker(t *testing.T) {
 func TestPrivacy_BlockDoesNotUpdateLastSeen(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, eve, other := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("other")
+	ann := s.SignUp("ann")
+	eve := s.SignUp("eve")
+	other := s.SignUp("other")
 	s.Block(ann, eve)
 	if blocked, stranger := s.card(eve, ann, 0).Presence, s.card(other, ann, 0).Presence; blocked.Roughly != stranger.Roughly {
 		t.Errorf("the blocked person sees %v, a stranger %v", blocked, stranger)
@@ -197,7 +200,8 @@ func TestPrivacy_UnblockDoesNotRestoreDeletedChat(t *testing.T) {
 	if after := fmt.Sprint(s.dialogs(bob)); after != before {
 		t.Errorf("bob has %s, want %s as before", after, before)
 	}
-	if s.Send(bob, ab, "roses"); has(ann, "tulips") || !has(ann, "roses") || !has(bob, "tulips") {
+	s.Send(bob, ab, "roses")
+	if has(ann, "tulips") || !has(ann, "roses") || !has(bob, "tulips") {
 		t.Errorf("ann has the old message: %v, the new one: %v; bob has the old one: %v", has(ann, "tulips"), has(ann, "roses"), has(bob, "tulips"))
 	}
 }
@@ -207,7 +211,8 @@ func TestPrivacy_BlockKeepsNoCopyWhenPeerClears(t *testing.T) {
 	s := newServer(t)
 	s.SetLimits(clearingPolicy)
 	ann, mal := s.SignUp("ann"), s.SignUp("mal")
-	chat, group := s.OpenDirect(ann, mal), s.CreateGroup(mal)
+	chat := s.OpenDirect(ann, mal)
+	group := s.CreateGroup(mal)
 	s.Send(mal, chat, "hello")
 	secret := s.Send(ann, chat, "my secret")
 	s.forwardTo(mal, chat, group, secret)
@@ -254,7 +259,10 @@ func TestPrivacy_SyncHidesPeersLocalDeletion(t *testing.T) {
 func TestPrivacy_MentionRevealsNeitherAgeNorBlock(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	eve, adult, minor, blocker := s.SignUp("eve"), s.SignUp("ann"), s.SignUp("mia"), s.SignUp("bob")
+	eve := s.SignUp("eve")
+	adult := s.SignUp("ann")
+	minor := s.SignUp("mia")
+	blocker := s.SignUp("bob")
 	s.correctToMinor(minor)
 	s.Block(blocker, eve)
 	alone := do[*pb.CreateGroupResponse](s, eve, "Groups.Create", &pb.CreateGroupRequest{Name: "notes"}).ConversationId

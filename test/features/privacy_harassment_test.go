@@ -50,7 +50,8 @@ func TestPrivacy_MessagesToStrangersHaveDailyQuota(t *testing.T) {
 	if !opens("stranger0") || !opens("ann") {
 		t.Error("bob cannot open a chat that exists, or that is no request")
 	}
-	if s.WaitAndSettle(time.Hour); !opens("stranger50") {
+	s.WaitAndSettle(time.Hour)
+	if !opens("stranger50") {
 		t.Error("the limit does not pass")
 	}
 }
@@ -59,7 +60,9 @@ func TestPrivacy_FollowAndMessageRequestsShareQuota(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("max_requests_per_day", 3)
-	eve, star, blocker := s.SignUp("eve"), s.SignUp("star"), s.SignUp("blocker")
+	eve := s.SignUp("eve")
+	star := s.SignUp("star")
+	blocker := s.SignUp("blocker")
 	do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	s.Block(blocker, eve)
 	s.SignUp("ann")
@@ -93,7 +96,9 @@ func TestPrivacy_EmptyRequestIsNotListed(t *testing.T) {
 func TestPrivacy_AddedMemberIsAcquaintedAfterWriting(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, helper := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("helper")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	helper := s.SignUp("helper")
 	s.OpenDirect(ann, bob)
 	s.OpenDirect(helper, bob)
 	group := s.createClosedGroup(bob, "ann", "helper")
@@ -105,7 +110,8 @@ func TestPrivacy_AddedMemberIsAcquaintedAfterWriting(t *testing.T) {
 	if s.card(helper, ann, group).MayInvite || looks() || slices.Contains(all.UserIds, "ann") {
 		t.Errorf("a stranger is acquainted with ann because bob has added both: %v", all)
 	}
-	if s.Send(ann, group, "hello"); !s.card(helper, ann, group).MayInvite || !looks() {
+	s.Send(ann, group, "hello")
+	if !s.card(helper, ann, group).MayInvite || !looks() {
 		t.Error("they are not acquainted, although ann has written there")
 	}
 }
@@ -128,7 +134,9 @@ func TestPrivacy_DeletingOrPinningAcceptsNoRequest(t *testing.T) {
 func TestPrivacy_SecondAccountCannotHandOverChannel(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, eve, second := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("second")
+	ann := s.SignUp("ann")
+	eve := s.SignUp("eve")
+	second := s.SignUp("second")
 	s.OpenDirect(ann, eve)
 	channel := do[*pb.CreateChannelResponse](s, eve, "Channels.Create", &pb.CreateChannelRequest{Name: "hate", Public: true}).ConversationId
 	s.invite(eve, channel, "ann")
@@ -170,7 +178,8 @@ func TestPrivacy_ProtectionNeedsAcceptedRequest(t *testing.T) {
 		if !s.canForward(ann, chat, abuse) || shown() {
 			t.Errorf("%s: it is protected for ann, who has not answered", rule)
 		}
-		if s.Send(ann, chat, "hello"); s.canForward(ann, chat, abuse) || !shown() {
+		s.Send(ann, chat, "hello")
+		if s.canForward(ann, chat, abuse) || !shown() {
 			t.Errorf("%s: it is not protected for ann, who has answered", rule)
 		}
 	}
@@ -185,7 +194,8 @@ func TestPrivacy_BlockedProtectionDoesNotInheritStartTime(t *testing.T) {
 	s.protect(ann, chat, true)
 	s.Block(ann, eve)
 	s.protect(eve, chat, true)
-	if s.protect(ann, chat, false); !s.canForward(ann, chat, threat) {
+	s.protect(ann, chat, false)
+	if !s.canForward(ann, chat, threat) {
 		t.Error("ann cannot forward the threat")
 	}
 }

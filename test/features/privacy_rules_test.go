@@ -41,11 +41,14 @@ func TestPrivacy_CostIsIndependentOfExceptions(t *testing.T) {
 	policy.KeyOf("max_privacy_exceptions").Set(&pol, most)
 	entity.StepReads.Set(&pol, 2000) // The least, so nothing may read all of them.
 	s.SetPolicy(pol)
-	ann, first, other := s.SignUp("ann"), s.SignUp("p0"), s.SignUp("other")
+	ann := s.SignUp("ann")
+	first := s.SignUp("p0")
+	other := s.SignUp("other")
 	do[*pb.ChangeProfileResponse](s, ann, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: proto.String("Ann"), Bio: proto.String("gardener")})
 	req := &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_BIO, Rule: pb.SetPrivacyExceptionRequest_REFUSED}
 	for i := range most {
-		if req.UserIds = append(req.UserIds, fmt.Sprint("p", i)); len(req.UserIds) == atOnce {
+		req.UserIds = append(req.UserIds, fmt.Sprint("p", i))
+		if len(req.UserIds) == atOnce {
 			do[*pb.SetPrivacyExceptionResponse](s, ann, "Privacy.SetException", req)
 			req.UserIds = nil
 		}
@@ -58,7 +61,8 @@ func TestPrivacy_CostIsIndependentOfExceptions(t *testing.T) {
 		t.Errorf("the excepted person sees %q and another one %q, want that only the second sees the bio", excepted, usual)
 	}
 	s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
-	if s.DeleteAccount(ann); s.CountRowsWith("p9999") != 0 {
+	s.DeleteAccount(ann)
+	if s.CountRowsWith("p9999") != 0 {
 		t.Error("exceptions have outlived their owner")
 	}
 }

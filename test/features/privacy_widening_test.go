@@ -52,7 +52,8 @@ func TestPrivacy_AgeChangeWidensNoRule(t *testing.T) {
 				return do[*pb.FriendRulesResponse](s, kim, "Friends.Rules", &pb.FriendRulesRequest{UserId: "kim"}).Rule
 			}
 			s.setBirthDate(kim, s.turningTomorrow(tc.turning))
-			want, wantRule := s.privacyAudiences(kim), friendRule()
+			want := s.privacyAudiences(kim)
+			wantRule := friendRule()
 
 			tc.change(s, kim)
 			if got := do[*pb.GetAgeResponse](s, kim, "Ages.Get", &pb.GetAgeRequest{}).Band; got != tc.band {

@@ -243,7 +243,8 @@ func TestPush_WithdrawnInvitationsAreLimited(t *testing.T) {
 
 func TestPush_WithdrawnInvitationsAreLimitedAcrossAccounts(t *testing.T) {
 	t.Parallel()
-	p, rings := newPushFixture(t), 0
+	p := newPushFixture(t)
+	rings := 0
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	for n := range 8 {
 		p.WaitAndSettle(2 * time.Hour)

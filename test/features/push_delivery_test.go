@@ -11,9 +11,11 @@ import (
 
 func TestPush_GivingUpEmitsEvent(t *testing.T) {
 	t.Parallel()
-	p, givenUp := newPushFixture(t), 0
+	p := newPushFixture(t)
+	givenUp := 0
 	p.OnEvent = func(e *entity.Event) {
-		if p.onEvent(e); e.Type.Name == "PushGivenUp" {
+		p.onEvent(e)
+		if e.Type.Name == "PushGivenUp" {
 			givenUp++
 		}
 	}
@@ -50,7 +52,8 @@ func TestPush_RetriesForOneDay(t *testing.T) {
 		p.moveTime(10 * time.Minute)
 		attempts += len(p.deliver(p.dueDevices()))
 	}
-	if p.moveTime(time.Hour); attempts < 20 || attempts > 40 || len(p.dueDevices()) > 0 {
+	p.moveTime(time.Hour)
+	if attempts < 20 || attempts > 40 || len(p.dueDevices()) > 0 {
 		t.Errorf("%d attempts, want about one an hour, and none after a day", attempts)
 	}
 

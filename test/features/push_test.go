@@ -112,7 +112,8 @@ func (p *pushFixture) onEvent(e *entity.Event) {
 		return
 	}
 	news := cmp.Or(p.news[e.Ref.ID], &pb.PushLogRange{})
-	if p.news[e.Ref.ID] = news; e.Type.Class != pb.Class_HISTORY {
+	p.news[e.Ref.ID] = news
+	if e.Type.Class != pb.Class_HISTORY {
 		news.Deleted = true
 		return
 	}
@@ -138,7 +139,8 @@ func (p *pushFixture) dueDevices() (devices []string) {
 				add(user, owed.Due)
 				p.slowed += owed.Slowed
 			}
-			if req.Cursor = page.Cursor; page.Cursor == 0 {
+			req.Cursor = page.Cursor
+			if page.Cursor == 0 {
 				break
 			}
 		}
@@ -162,8 +164,10 @@ func (p *pushFixture) deliver(devices []string) (all []string) {
 			report := &pb.RecordPushResultRequest{DeviceId: device, Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.GetSeq()}
 			if n := c.Notification; n != nil {
 				text := fmt.Sprintf("%s|%s%s", n.Title, n.Body, c.Phrase)
-				if report.Outcome = pb.RecordPushResultRequest_SHOWN; n.Type == "retract" {
-					text, report.Outcome = strings.TrimSpace("back "+c.Phrase), pb.RecordPushResultRequest_RETRACTED
+				report.Outcome = pb.RecordPushResultRequest_SHOWN
+				if n.Type == "retract" {
+					text = strings.TrimSpace("back " + c.Phrase)
+					report.Outcome = pb.RecordPushResultRequest_RETRACTED
 				}
 				if n.Silent {
 					text += " (silent)"
@@ -316,7 +320,8 @@ func TestPush_ComposedAtSendTime(t *testing.T) {
 		p := newPushFixture(t, "account_delete_delay", 7*24*time.Hour)
 		seq := p.say("ann", p.group, "secret")
 		due := p.dueDevices()
-		if between(p, seq); len(due) != 1 {
+		between(p, seq)
+		if len(due) != 1 {
 			t.Fatalf("%q are due, want bob's phone", due)
 		}
 		p.wantSent(what, due)
@@ -552,7 +557,8 @@ func TestPush_StoresNoPlainTokenAndNothingAfterErasure(t *testing.T) {
 	}
 	p.register("dora-canary", `provider: FCM token: "hers"`)
 	p.run("dora-canary", "Accounts.Delete", `user_id: "dora-canary"`)
-	if p.WaitAndSettle(time.Minute); p.CountRowsWith("dora-canary") != 1 {
+	p.WaitAndSettle(time.Minute)
+	if p.CountRowsWith("dora-canary") != 1 {
 		t.Errorf("%d rows name her, want only the one that says that she was erased", p.CountRowsWith("dora-canary"))
 	}
 }

@@ -53,7 +53,9 @@ func newUnreadFixture(t *testing.T, members int, features ...entity.Feature) *un
 		} else {
 			do[*pb.JoinResponse](c.server, who, "Groups.Join", &pb.JoinRequest{ConversationId: c.team})
 		}
-		c.members, c.read, c.hidden = append(c.members, who), append(c.read, 0), append(c.hidden, map[uint64]bool{})
+		c.members = append(c.members, who)
+		c.read = append(c.read, 0)
+		c.hidden = append(c.hidden, map[uint64]bool{})
 	}
 	return c
 }
@@ -65,7 +67,9 @@ func (c *unreadFixture) say(who, whom int) {
 		{Type: "mention", Length: 5, Value: c.members[whom].User},
 	}}}}
 	seq := do[*pb.SendResponse](c.server, c.members[who], "Messages.Send", &pb.SendRequest{ConversationId: c.team, Content: content}).Seq
-	c.calls, c.read[who], c.whom[seq] = append(c.calls, seq), seq, whom
+	c.calls = append(c.calls, seq)
+	c.read[who] = seq
+	c.whom[seq] = whom
 }
 
 func (c *unreadFixture) markRead(who int, seq uint64) {
@@ -202,7 +206,8 @@ func (c *unreadFixture) sendMany(n int) {
 		c.announce("send %d (%d)", now, n)
 		head := do[*pb.ListDialogsResponse](c.server, c.members[0], "Dialogs.List", &pb.ListDialogsRequest{}).Dialogs[0].State.Head
 		for seq := head - now + 1; seq <= head; seq++ {
-			c.calls, c.read[0] = append(c.calls, seq), seq
+			c.calls = append(c.calls, seq)
+			c.read[0] = seq
 		}
 	}
 }

@@ -16,7 +16,8 @@ func TestRetention_NewIdleLimitCausesSweep(t *testing.T) {
 	reg := newServer(t).Registry
 	pol, _ := policy.Profile("dev")
 	before := reg.RetentionHash(&pol)
-	if policy.KeyOf("idle_account_ttl").Set(&pol, 1000*time.Hour); reg.RetentionHash(&pol) == before {
+	policy.KeyOf("idle_account_ttl").Set(&pol, 1000*time.Hour)
+	if reg.RetentionHash(&pol) == before {
 		t.Error("people who never connect again would keep their accounts")
 	}
 }
@@ -29,7 +30,8 @@ func TestRetention_TribeCoverOutlivesFileTTL(t *testing.T) {
 	d.postFor(ann, image, pb.Readers_KIND_UNSPECIFIED)
 	for i, cover := range []string{image.GetImage().Media.Ref, ""} {
 		do[*pb.ChangeTribeResponse](d.server, ann, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: d.tribe, Cover: &cover})
-		if d.WaitAndSettle(200 * time.Hour); d.CountRows("OwnFile") != 1-i {
+		d.WaitAndSettle(200 * time.Hour)
+		if d.CountRows("OwnFile") != 1-i {
 			t.Errorf("with the cover %q she has %d files", cover, d.CountRows("OwnFile"))
 		}
 	}

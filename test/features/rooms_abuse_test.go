@@ -29,13 +29,17 @@ func TestRooms_OwnersBlockKeepsUserOut(t *testing.T) {
 func TestRooms_AdminHearsAllButObeysOwnersBlock(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	eve := s.SignUp("eve")
 	room := s.createRoom(ann, "bob", "eve")
 	s.appoint(ann, room, bob, pb.RoomStatus_ADMIN)
-	if s.Block(bob, eve); len(s.seating(bob, room).Blocked) > 0 {
+	s.Block(bob, eve)
+	if len(s.seating(bob, room).Blocked) > 0 {
 		t.Error("an admin does not hear somebody whom they must moderate")
 	}
-	if s.Block(ann, bob); s.seating(bob, room) != nil || s.setStanding(bob, room, "eve", pb.RoomStatus_BANNED) == nil {
+	s.Block(ann, bob)
+	if s.seating(bob, room) != nil || s.setStanding(bob, room, "eve", pb.RoomStatus_BANNED) == nil {
 		t.Error("an admin whom the owner has blocked enters the room, or runs it")
 	}
 }
@@ -46,14 +50,16 @@ func TestRooms_MinorAdminEntersOnlyRoomOfCloseOwner(t *testing.T) {
 	eve, mia := s.SignUp("eve"), s.SignUp("mia")
 	room := s.createRoom(eve, "mia")
 	s.appoint(eve, room, mia, pb.RoomStatus_ADMIN)
-	if s.correctToMinor(mia); s.seating(mia, room) != nil {
+	s.correctToMinor(mia)
+	if s.seating(mia, room) != nil {
 		t.Error("a minor may enter the room of a stranger")
 	}
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "eve", FirstName: "Eve"})
 	if s.seating(mia, room) == nil {
 		t.Error("a minor may not enter the room of a contact")
 	}
-	if s.Block(mia, eve); s.seating(mia, room) != nil {
+	s.Block(mia, eve)
+	if s.seating(mia, room) != nil {
 		t.Error("a minor may enter, and hears an owner whom they have blocked")
 	}
 }
@@ -65,7 +71,8 @@ func TestRooms_RoomOfMinorNeedsRightToMessage(t *testing.T) {
 	room := s.createRoom(eve, "mia")
 	s.appoint(eve, room, mia, pb.RoomStatus_ADMIN)
 	s.appoint(eve, room, mia, pb.RoomStatus_OWNER)
-	if s.correctToMinor(mia); s.seating(eve, room) != nil || s.seating(mia, room) == nil {
+	s.correctToMinor(mia)
+	if s.seating(eve, room) != nil || s.seating(mia, room) == nil {
 		t.Error("a stranger may enter the room of a minor, or the minor may not")
 	}
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "eve", FirstName: "Eve"})
@@ -77,12 +84,15 @@ func TestRooms_RoomOfMinorNeedsRightToMessage(t *testing.T) {
 func TestRooms_MinorAdminDoesNotHearBlockedUser(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, eve, mia := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("mia")
+	ann := s.SignUp("ann")
+	eve := s.SignUp("eve")
+	mia := s.SignUp("mia")
 	s.correctToMinor(mia)
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
 	room := s.createRoom(ann, "mia", "eve")
 	s.Block(mia, eve)
-	if s.appoint(ann, room, mia, pb.RoomStatus_ADMIN); len(s.seating(mia, room).Blocked) != 1 {
+	s.appoint(ann, room, mia, pb.RoomStatus_ADMIN)
+	if len(s.seating(mia, room).Blocked) != 1 {
 		t.Errorf("the seat is %v, want one that leaves eve out", s.seating(mia, room))
 	}
 }
@@ -90,7 +100,9 @@ func TestRooms_MinorAdminDoesNotHearBlockedUser(t *testing.T) {
 func TestRooms_RoleNeedsAcceptance(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	eve, ann, ex := s.SignUp("eve"), s.SignUp("ann"), s.SignUp("ex")
+	eve := s.SignUp("eve")
+	ann := s.SignUp("ann")
+	ex := s.SignUp("ex")
 	room := s.createRoom(eve, "ann", "ex")
 	s.Block(ann, ex)
 	s.setStanding(eve, room, "ann", pb.RoomStatus_ADMIN)
@@ -132,7 +144,9 @@ func TestRooms_BlockBeforeTransferEndsRole(t *testing.T) {
 	t.Parallel()
 	for _, heir := range []string{"ann", "eve"} {
 		s := newServer(t)
-		first, ann, eve := s.SignUp("olivia"), s.SignUp("ann"), s.SignUp("eve")
+		first := s.SignUp("olivia")
+		ann := s.SignUp("ann")
+		eve := s.SignUp("eve")
 		room := s.createRoom(first, "ann", "eve")
 		s.appoint(first, room, ann, pb.RoomStatus_ADMIN)
 		s.appoint(first, room, eve, pb.RoomStatus_ADMIN)
@@ -147,7 +161,9 @@ func TestRooms_BlockBeforeTransferEndsRole(t *testing.T) {
 func TestRooms_MinorCannotAdministerStrangersRoom(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, eve, mia := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("mia")
+	ann := s.SignUp("ann")
+	eve := s.SignUp("eve")
+	mia := s.SignUp("mia")
 	s.correctToMinor(mia)
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
 	room := s.createRoom(ann, "mia", "eve")

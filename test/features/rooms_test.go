@@ -54,7 +54,8 @@ func (s *server) seating(c entity.Caller, room uint64) *entity.RoomAccess {
 
 func (s *server) seenInRoom(c entity.Caller, room uint64) string {
 	s.T.Helper()
-	resp, ids := do[*pb.RoomPeopleResponse](s, c, "Rooms.People", &pb.RoomPeopleRequest{ConversationId: room}), []string{}
+	resp := do[*pb.RoomPeopleResponse](s, c, "Rooms.People", &pb.RoomPeopleRequest{ConversationId: room})
+	ids := []string{}
 	for _, p := range resp.People {
 		ids = append(ids, p.UserId)
 	}
@@ -65,7 +66,8 @@ func TestRooms_SpeakingWritesNothing(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
-	room, bursts := s.createRoom(ann, "bob"), ""
+	room := s.createRoom(ann, "bob")
+	bursts := ""
 	for i, c := range []entity.Caller{caller(1, "bob"), ann, entity.KeyCaller(1, "shop", "")} {
 		call, _ := s.Registry.NewCall(s.Registry.ByName("Rooms.Send"), c, &pb.SendToRoomRequest{ConversationId: room, Content: pb.TextContent("hello"), Priority: pb.SendToRoomRequest_Priority(i)})
 		out, err := s.Call(call)
@@ -84,7 +86,9 @@ func TestRooms_SpeakingWritesNothing(t *testing.T) {
 func TestRooms_KeepStrangersFromMinors(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, mia, eve := s.SignUp("ann"), s.SignUp("mia"), s.SignUp("eve")
+	ann := s.SignUp("ann")
+	mia := s.SignUp("mia")
+	eve := s.SignUp("eve")
 	s.correctToMinor(mia)
 	room := s.createRoom(ann, "mia", "eve")
 	if _, refused := s.Try(mia, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room}); refused == nil || s.seating(mia, room) != nil {
@@ -124,21 +128,26 @@ func TestRooms_OldestAdminInheritsFromErasedOwner(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
-	owner, first, second, banned := s.SignUp("olivia"), s.SignUp("fiona"), s.SignUp("simon"), s.SignUp("boris")
+	owner := s.SignUp("olivia")
+	first := s.SignUp("fiona")
+	second := s.SignUp("simon")
+	banned := s.SignUp("boris")
 	room := s.createRoom(owner, "fiona", "simon")
 	do[*pb.SetRoomAttributeResponse](s, owner, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: "topic", Value: "oolong"})
 	s.appoint(owner, room, first, pb.RoomStatus_ADMIN)
 	s.appoint(owner, room, second, pb.RoomStatus_ADMIN)
 	s.setStanding(owner, room, "boris", pb.RoomStatus_BANNED)
 	for _, c := range []entity.Caller{banned, owner, second} {
-		if s.DeleteAccount(c); s.CountRowsWith(c.User) > 0 {
+		s.DeleteAccount(c)
+		if s.CountRowsWith(c.User) > 0 {
 			t.Errorf("%d rows name %s, who was erased", s.CountRowsWith(c.User), c.User)
 		}
 	}
 	if own := s.ownRooms(first); len(own) != 1 || own[0].Status != pb.RoomStatus_OWNER {
 		t.Errorf("the rooms of the first admin = %v, want one as its owner", own)
 	}
-	if s.DeleteAccount(first); s.CountRowsWith("lobby")+s.CountRowsWith("oolong")+s.CountRowsWith("fiona") > 0 {
+	s.DeleteAccount(first)
+	if s.CountRowsWith("lobby")+s.CountRowsWith("oolong")+s.CountRowsWith("fiona") > 0 {
 		t.Error("something is left of a room without an owner")
 	}
 }
@@ -146,7 +155,8 @@ func TestRooms_OldestAdminInheritsFromErasedOwner(t *testing.T) {
 func TestRooms_StorageIsLimited(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, key := s.SignUp("ann"), entity.KeyCaller(1, "shop", "")
+	ann := s.SignUp("ann")
+	key := entity.KeyCaller(1, "shop", "")
 	room := s.createRoom(ann)
 	until := func(refuses func(i int) *entity.Error) (n int) {
 		for n < 2000 && refuses(n) == nil {
@@ -174,7 +184,8 @@ func TestRooms_StorageIsLimited(t *testing.T) {
 	s.SignUp("mallory")
 	do[*pb.SetRoomStatusResponse](s, ann, "Rooms.SetStatus", &pb.SetRoomStatusRequest{ConversationId: room, UserId: "mallory", Kind: pb.RoomStatus_MUTED, Seconds: 60})
 	named := s.CountRowsWith("mallory")
-	if s.Wait(2 * time.Hour); s.CountRowsWith("mallory") != named-1 {
+	s.Wait(2 * time.Hour)
+	if s.CountRowsWith("mallory") != named-1 {
 		t.Error("the row of a mute stays when it is over")
 	}
 }
@@ -183,7 +194,8 @@ func TestRooms_BanningUnknownIDCreatesNoAccount(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
-	if s.setStanding(ann, s.createRoom(ann), "ghost", pb.RoomStatus_BANNED); s.CountRowsWith("ghost") > 0 {
+	s.setStanding(ann, s.createRoom(ann), "ghost", pb.RoomStatus_BANNED)
+	if s.CountRowsWith("ghost") > 0 {
 		t.Errorf("%d rows name somebody who does not exist", s.CountRowsWith("ghost"))
 	}
 }
@@ -191,7 +203,9 @@ func TestRooms_BanningUnknownIDCreatesNoAccount(t *testing.T) {
 func TestRooms_AdminCannotEndOwnersOffer(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	cat := s.SignUp("cat")
 	room := s.createRoom(ann, "bob", "cat")
 	s.appoint(ann, room, bob, pb.RoomStatus_ADMIN)
 	s.setStanding(ann, room, "cat", pb.RoomStatus_ADMIN)
@@ -215,7 +229,9 @@ func TestRooms_BlockedUserIsMutedBeforeRemoval(t *testing.T) {
 func TestRooms_BlockLooksLikeBan(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	eve := s.SignUp("eve")
 	room := s.createRoom(ann)
 	s.Block(ann, bob)
 	s.setStanding(ann, room, "eve", pb.RoomStatus_BANNED)
@@ -242,7 +258,8 @@ func TestRooms_RecheckedAfterCorrectionToMinor(t *testing.T) {
 			guests = guests || e.Ref.ID == room && e.Audience.Subscribers
 		}
 	}
-	if s.correctToMinor(mia); !own || !guests {
+	s.correctToMinor(mia)
+	if !own || !guests {
 		t.Errorf("her sessions check again = %v, and those in her room = %v", own, guests)
 	}
 }

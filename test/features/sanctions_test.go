@@ -39,7 +39,8 @@ func TestSanctions_TribeRemovalsAndTheirAppealsAreBounded(t *testing.T) {
 		if len(page.Sanctions) == 0 {
 			t.Fatal("got an empty page")
 		}
-		all, cursor = append(all, page.Sanctions...), page.Cursor
+		all = append(all, page.Sanctions...)
+		cursor = page.Cursor
 	}
 	if len(all) != 26 || all[0].TribeId != 39 || all[25].TribeId != 0 {
 		t.Fatalf("got %d sanctions, want the latest 25 by tribes and then the one by staff", len(all))
@@ -54,7 +55,8 @@ func TestSanctions_TribeRemovalsAndTheirAppealsAreBounded(t *testing.T) {
 
 func TestSanctions_DismissalLiftsAutomatedLimit(t *testing.T) {
 	t.Parallel()
-	s, key := newServer(t), entity.KeyCaller(1, "shop", "")
+	s := newServer(t)
+	key := entity.KeyCaller(1, "shop", "")
 	eve := s.SignUp("eve")
 	report := &pb.FileReportRequest{About: "eve", Subject: &pb.CaseSubject{Type: pb.CaseSubject_USER}, Report: &pb.CaseEntry{Reason: pb.Case_SPAM}}
 	if _, err := s.Call(&entity.Call{Method: s.Registry.ByName("Cases.File"), To: entity.Case(1, 1), Caller: eve, Req: report}); err != nil {
@@ -73,8 +75,11 @@ func TestSanctions_DismissalLiftsAutomatedLimit(t *testing.T) {
 
 func TestSanctions_AgainstStaffNeedSecondReviewer(t *testing.T) {
 	t.Parallel()
-	s, key := newServer(t), entity.KeyCaller(1, "shop", "")
-	ada, mia, max := s.SignUp("ada"), s.SignUp("mia"), s.SignUp("max")
+	s := newServer(t)
+	key := entity.KeyCaller(1, "shop", "")
+	ada := s.SignUp("ada")
+	mia := s.SignUp("mia")
+	max := s.SignUp("max")
 	for id, role := range map[string]pb.StaffMember_Role{"ada": pb.StaffMember_ADMIN, "mia": pb.StaffMember_MODERATOR, "max": pb.StaffMember_MODERATOR} {
 		do[*pb.GrantStaffRolesResponse](s, key, "Staff.Grant", &pb.GrantStaffRolesRequest{UserId: id, Roles: []pb.StaffMember_Role{role}})
 	}

@@ -35,11 +35,13 @@ func TestCrash(t *testing.T) {
 		}
 		return
 	}
-	start, from := time.Now(), max(*first, 1)
+	start := time.Now()
+	from := max(*first, 1)
 	if *first == 0 && *timeBox > 0 {
 		from = uint64(start.UnixNano())
 	}
-	tally, n := map[string]sim.CallCounts{}, 0
+	tally := map[string]sim.CallCounts{}
+	n := 0
 	for ; n < *seeds || time.Since(start) < *timeBox; n++ {
 		if err := sim.Crash(sim.Run{Seed: from + uint64(n), Steps: *steps, Tally: tally}, feature.All...); err != nil {
 			t.Fatal(err)
@@ -91,7 +93,8 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 	}
 	reg := newServer(t).Registry
 	want := without(slices.Concat(reg.Tables(), publicMethods(reg)), exempt)
-	missing, covered := want, map[uint64][]string{}
+	missing := want
+	covered := map[uint64][]string{}
 	run := func(seed uint64) {
 		if covered[seed] == nil {
 			covered[seed] = coverageOf(t, seed)
@@ -147,7 +150,8 @@ func greedyCover(want []string, covered map[uint64][]string) (selected []uint64)
 		best := slices.MinFunc(slices.Sorted(maps.Keys(covered)), func(a, b uint64) int {
 			return len(without(want, covered[a])) - len(without(want, covered[b]))
 		})
-		selected, want = append(selected, best), without(want, covered[best])
+		selected = append(selected, best)
+		want = without(want, covered[best])
 	}
 	slices.Sort(selected)
 	return selected

@@ -84,9 +84,11 @@ func TestSoak(t *testing.T) {
 // more than their rows.
 func compareCensus(t *testing.T, before, after sim.StoreStats, mayGrow map[string]string) {
 	t.Helper()
-	was, is := before.All, after.All
+	was := before.All
+	is := after.All
 	for _, name := range sim.Tables([]sim.StoreStats{before, after}) {
-		then, now := before.Tables[name], after.Tables[name]
+		then := before.Tables[name]
+		now := after.Tables[name]
 		if mayGrow[name] != "" {
 			was.Bytes, is.Bytes = was.Bytes-then.Bytes, is.Bytes-now.Bytes
 			continue

@@ -36,7 +36,8 @@ func TestTimers_OfflineDeviceRecoversAfterExpiry(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(1)
-	ann, ref := who[0], entity.Conversation(1, team)
+	ann := who[0]
+	ref := entity.Conversation(1, team)
 	heard := s.Send(ann, team, "heard")
 	do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 3600})
 	s.Send(ann, team, "for an hour")

@@ -37,11 +37,13 @@ func TestTimers_SendsHundredLongMessagesAtOnce(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
-	group, long := s.CreateGroup(ann), strings.Repeat("\u82b1", 4000)
+	group := s.CreateGroup(ann)
+	long := strings.Repeat("\u82b1", 4000)
 	for range 100 {
 		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: pb.TextContent(long), At: s.Now().Add(time.Minute).UnixMilli()})
 	}
-	if s.WaitAndSettle(time.Hour); s.CountRows("ScheduledMessage") != 0 || s.CountRowsWith(long) != 100 {
+	s.WaitAndSettle(time.Hour)
+	if s.CountRows("ScheduledMessage") != 0 || s.CountRowsWith(long) != 100 {
 		t.Errorf("%d wait, and the store has %d", s.CountRows("ScheduledMessage"), s.CountRowsWith(long))
 	}
 }
@@ -50,7 +52,8 @@ func TestTimers_SchedulingHasDailyQuota(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("max_scheduled_kib_per_day", 20)
-	ann, long := s.SignUp("ann"), pb.TextContent(strings.Repeat("\u82b1", 4000))
+	ann := s.SignUp("ann")
+	long := pb.TextContent(strings.Repeat("\u82b1", 4000))
 	schedules := func(in time.Duration) bool {
 		_, err := s.Try(ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: s.CreateGroup(ann), Content: long, At: s.Now().Add(in).UnixMilli()})
 		return err == nil
@@ -64,7 +67,8 @@ func TestTimers_SchedulingHasDailyQuota(t *testing.T) {
 		t.Error("she has moved one more to the day that is full")
 	}
 	do[*pb.ChangeScheduledResponse](s, ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, Now: true})
-	if s.WaitAndSettle(7 * 24 * time.Hour); s.CountRows("ScheduleQuota")+s.CountRows("ScheduledOrder") != 0 {
+	s.WaitAndSettle(7 * 24 * time.Hour)
+	if s.CountRows("ScheduleQuota")+s.CountRows("ScheduledOrder") != 0 {
 		t.Errorf("%d days and %d turns are left", s.CountRows("ScheduleQuota"), s.CountRows("ScheduledOrder"))
 	}
 }
@@ -97,7 +101,8 @@ func TestTimers_CannotPostponeBeyondFileTTL(t *testing.T) {
 	s := newServer(t)
 	s.SetLimit("file_ttl", 168*time.Hour)
 	ann := s.SignUp("ann")
-	group, inThreeDays := s.CreateGroup(ann), func() int64 { return s.Now().Add(72 * time.Hour).UnixMilli() }
+	group := s.CreateGroup(ann)
+	inThreeDays := func() int64 { return s.Now().Add(72 * time.Hour).UnixMilli() }
 	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: s.uploadImage(ann), At: inThreeDays()}).Id
 	for _, accepted := range []bool{true, false} {
 		s.WaitAndSettle(60 * time.Hour)
@@ -114,7 +119,8 @@ func TestTimers_ScheduledPostsEndWithTribe(t *testing.T) {
 		do[*pb.ScheduleResponse](d.server, d.people[i%3], "Timers.Schedule", &pb.ScheduleRequest{ConversationId: d.tribe, Content: pb.TextContent("tulips"), At: d.Now().AddDate(0, 6, 0).UnixMilli()})
 	}
 	do[*pb.DissolveTribeResponse](d.server, d.people[0], "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: d.tribe})
-	if d.WaitAndSettle(40 * 24 * time.Hour); d.CountRowsWith("tulips") > 0 || d.CountRows("Timer") >= 50 {
+	d.WaitAndSettle(40 * 24 * time.Hour)
+	if d.CountRowsWith("tulips") > 0 || d.CountRows("Timer") >= 50 {
 		t.Errorf("%d posts and %d timers are left", d.CountRowsWith("tulips"), d.CountRows("Timer"))
 	}
 }
@@ -123,7 +129,8 @@ func TestTimers_PostponingSendsNoFileTells(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
-	group, at := s.CreateGroup(ann), s.Now().Add(time.Hour).UnixMilli()
+	group := s.CreateGroup(ann)
+	at := s.Now().Add(time.Hour).UnixMilli()
 	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: s.uploadImage(ann), At: at}).Id
 	for _, content := range []*pb.Content{nil, s.uploadImage(ann)} {
 		before := s.countTells(group)
@@ -162,7 +169,8 @@ func TestTimers_ScheduledListIsPaginated(t *testing.T) {
 		if page.SizeVT() > 128<<10 {
 			t.Fatalf("a page has %d bytes", page.SizeVT())
 		}
-		found, more = found+len(page.Messages), page.More
+		found = found + len(page.Messages)
+		more = page.More
 		last = page.Messages[len(page.Messages)-1].Id
 	}
 	if found != 20 {
@@ -177,11 +185,13 @@ func TestTimers_WaitsForUnreachableAuthor(t *testing.T) {
 	chat := s.OpenDirect(ann, bob)
 	do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: pb.TextContent("later"), At: s.Now().Add(time.Minute).UnixMilli()})
 	s.failQueriesTo(ann)
-	if s.WaitAndSettle(time.Hour); len(s.texts(bob, chat)) > 0 {
+	s.WaitAndSettle(time.Hour)
+	if len(s.texts(bob, chat)) > 0 {
 		t.Error("it is sent, although ann may be suspended")
 	}
 	s.QueryRows = nil
-	if s.WaitAndSettle(time.Hour); len(s.texts(bob, chat)) != 1 {
+	s.WaitAndSettle(time.Hour)
+	if len(s.texts(bob, chat)) != 1 {
 		t.Error("it is lost")
 	}
 }

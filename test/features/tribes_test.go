@@ -61,7 +61,8 @@ func TestTribes_ModeratorsCanEnterOpenGroups(t *testing.T) {
 	if _, refused := d.Try(owner, "Groups.Join", &pb.JoinRequest{ConversationId: group}); refused == nil {
 		t.Error("a moderator enters a closed group")
 	}
-	if d.sendReport(owner, &pb.SendReportRequest{ConversationId: group, Seq: seq}); len(d.cases(owner, d.tribe)) > 0 {
+	d.sendReport(owner, &pb.SendReportRequest{ConversationId: group, Seq: seq})
+	if len(d.cases(owner, d.tribe)) > 0 {
 		t.Error("a moderator who was removed gets a message with its files by reporting it to themselves")
 	}
 }
@@ -122,7 +123,8 @@ func TestTribes_BanDeletesMessagesEverywhere(t *testing.T) {
 		t.Fatalf("a member's attempt: %v, and %d comments are left", refused, d.CountRowsWith("canary"))
 	}
 	do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", ban)
-	if d.WaitAndSettle(time.Second); d.CountRowsWith("canary") != 0 || d.CountRowsWith("stays") != 45 {
+	d.WaitAndSettle(time.Second)
+	if d.CountRowsWith("canary") != 0 || d.CountRowsWith("stays") != 45 {
 		t.Errorf("%d of their comments are left, and %d of another member's 45", d.CountRowsWith("canary"), d.CountRowsWith("stays"))
 	}
 }
@@ -196,7 +198,9 @@ func TestTribes_BanScansMessagesOnceInSmallSteps(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	team, all := s.createGroupOfSize(2)
-	owner, early, late := all[0], all[1], s.SignUp("late")
+	owner := all[0]
+	early := all[1]
+	late := s.SignUp("late")
 	s.Send(early, team, "canary")
 	for range 800 { // 9 MiB
 		s.Send(owner, team, strings.Repeat("港", 4000))
@@ -208,7 +212,9 @@ func TestTribes_BanScansMessagesOnceInSmallSteps(t *testing.T) {
 		do[*pb.RemoveResponse](s, owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: team, UserId: of.User, DeleteMessages: true})
 		return s.countTells(team) - before
 	}
-	first, newcomer, repeated := tellsOfBan(early), tellsOfBan(late), tellsOfBan(early)
+	first := tellsOfBan(early)
+	newcomer := tellsOfBan(late)
+	repeated := tellsOfBan(early)
 	do[*pb.UnbanResponse](s, owner, "Groups.Unban", &pb.UnbanRequest{ConversationId: team, UserId: early.User})
 	s.Join(early, team)
 	s.Send(early, team, "canary")
@@ -241,7 +247,9 @@ func TestTribes_BlockHidesLikesPinsAndAttributes(t *testing.T) {
 func TestTribes_JoiningMakesNoAcquaintance(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
-	ann, bob, eve := d.people[0], d.people[1], d.people[2]
+	ann := d.people[0]
+	bob := d.people[1]
+	eve := d.people[2]
 	chat := do[*pb.CreateTribeGroupResponse](d.server, ann, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"}).ConversationId
 	d.Join(eve, chat)
 	if d.card(eve, bob, d.tribe).MayWrite || d.card(eve, ann, chat).MayWrite {
@@ -277,7 +285,8 @@ func TestTribes_AnnouncementIsHiddenFromStrangers(t *testing.T) {
 		}
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
-	if p.WaitAndSettle(400 * 24 * time.Hour); p.CountRowsWith("tulips") > 0 {
+	p.WaitAndSettle(400 * 24 * time.Hour)
+	if p.CountRowsWith("tulips") > 0 {
 		t.Errorf("%d rows have it after the end of the tribe", p.CountRowsWith("tulips"))
 	}
 }

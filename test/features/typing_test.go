@@ -29,7 +29,9 @@ func TestTyping_OnlyIdleEndsActivity(t *testing.T) {
 func TestTyping_HiddenFromBlockedUserInGroup(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	ann, bob, cid := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cid")
+	ann := s.SignUp("ann")
+	bob := s.SignUp("bob")
+	cid := s.SignUp("cid")
 	group := s.CreateGroup(ann)
 	s.Join(bob, group)
 	s.Join(cid, group)

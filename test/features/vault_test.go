@@ -9,7 +9,8 @@ import (
 
 func TestVault_LimitsItems(t *testing.T) {
 	t.Parallel()
-	s, ann := newServer(t), caller(1, "ann")
+	s := newServer(t)
+	ann := caller(1, "ann")
 	var last *pb.PutVaultItemRequest
 	for i := range 64 {
 		last = &pb.PutVaultItemRequest{Name: fmt.Sprint("passport/", i), Data: make([]byte, 16<<10)}

@@ -40,7 +40,9 @@ type verifyFixture struct {
 
 func newVerifyFixture(t *testing.T) verifyFixture {
 	s := newServer(t)
-	alice, bob, carol := caller(1, "alice"), caller(1, "bob"), caller(1, "carol")
+	alice := caller(1, "alice")
+	bob := caller(1, "bob")
+	carol := caller(1, "carol")
 	team := s.CreateGroup(alice)
 	for _, c := range []entity.Caller{bob, carol} {
 		do[*pb.JoinResponse](s, c, "Groups.Join", &pb.JoinRequest{ConversationId: team})

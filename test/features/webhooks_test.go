@@ -45,7 +45,8 @@ func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 	t.Parallel()
 	const month = 30 * 24 * time.Hour
 	for _, followed := range []bool{true, false} {
-		s, ann := newServer(t), caller(1, "annabel")
+		s := newServer(t)
+		ann := caller(1, "annabel")
 		s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{Followed: followed})
 		s.SetLimit("idle_account_ttl", month)
 		s.CallInternal(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
@@ -102,7 +103,8 @@ func (p *pushFixture) webhookPayload(in, seq uint64) *pb.ShowWebhookResponse {
 func TestWebhooks_OmitQuoteWithNarrowerAudience(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
-	tribe, group := p.createJoinedTribe(), p.group
+	tribe := p.createJoinedTribe()
+	group := p.group
 	for in, readers := range map[uint64]string{tribe: "readers {kind: PUBLIC}", group: ""} {
 		reply := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "yes"}} reply {seq: %d} %s`, in, p.say("ann", in, "tulips"), readers).(*pb.SendResponse).Seq
 		if body := string(p.webhookPayload(in, reply).Event.Body); strings.Contains(body, "tulips") != (in == group) || !strings.Contains(body, "yes") {

@@ -67,7 +67,8 @@ func (c *cloud) signUp(name string) caller {
 // deliverEvents sends the held webhooks, and returns the ID of the subscription that was bought, if any.
 func (c *cloud) deliverEvents() (subscription string) {
 	for _, e := range c.provider.TakeEvents() {
-		if must(c.t, e.Send()); e.Type == "checkout.session.completed" {
+		must(c.t, e.Send())
+		if e.Type == "checkout.session.completed" {
 			subscription = fmt.Sprint(e.Object["subscription"])
 		}
 	}
@@ -205,7 +206,8 @@ func TestDevelopers_AreIsolated(t *testing.T) {
 func TestApps_PasswordFloodIsRejectedAtOnce(t *testing.T) {
 	c := start(t)
 	attacker := c.signUp("mallory")
-	apps, victim := []caller{attacker.create("one"), attacker.create("two")}, c.signUp("devon").create("shop")
+	apps := []caller{attacker.create("one"), attacker.create("two")}
+	victim := c.signUp("devon").create("shop")
 	if first, second := c.Tenants.Named(apps[0].id), c.Tenants.Named(apps[1].id); first.Developer == 0 || first.Developer != second.Developer {
 		t.Fatalf("the apps belong to the developers %d and %d, want the same one", first.Developer, second.Developer)
 	}
@@ -277,7 +279,8 @@ func TestPlans_FollowTheSubscription(t *testing.T) {
 func TestDevelopers_LeaveWhileTheirUsersWrite(t *testing.T) {
 	c := start(t)
 	dev := c.signUp("devon")
-	ann, game := dev.create("shop", "ann", "bob").actingAs("ann"), dev.create("game")
+	ann := dev.create("shop", "ann", "bob").actingAs("ann")
+	game := dev.create("game")
 	must(t, fake.Pay(dev.checkout("shop", "pro")))
 	must(t, fake.Pay(dev.checkout("game", "pro")))
 	c.deliverEvents()

@@ -32,7 +32,8 @@ func startSkippingServer(t *testing.T, set ...string) (*testServer, *skippingClo
 		t.Skip("slow")
 	}
 	t.Parallel()
-	cfg, clock := servertest.Config(t, t.TempDir(), set...), &skippingClock{Clock: host.SystemClock()}
+	cfg := servertest.Config(t, t.TempDir(), set...)
+	clock := &skippingClock{Clock: host.SystemClock()}
 	cfg.Clock = clock
 	s, err := startWithConfig(t, cfg)
 	must(t, err)
@@ -52,7 +53,8 @@ func TestInactivity_EveryUseCounts(t *testing.T) {
 		s.currentClient(t, user).call("Accounts.Get", "{}")
 	}
 	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
-	socket, bot := s.connect(t, "socket", "phone"), s.createBot(t, cli.BotCreateCmd{Username: "shop_bot", Owner: "owner"})
+	socket := s.connect(t, "socket", "phone")
+	bot := s.createBot(t, cli.BotCreateCmd{Username: "shop_bot", Owner: "owner"})
 	s.currentClient(t, "calendar").call("Calendars.Open", "{}")
 	var feeds struct{ Calendars []struct{ Path string } }
 	s.MustCall(t, "calendar", "Calendars.List", "{}", &feeds)

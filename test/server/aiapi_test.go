@@ -35,7 +35,8 @@ func newAIFixture(t *testing.T, model *fake.Server, settings ...string) *aiFixtu
 		"tenants.demo.review.rules.spam.words=miracle pills",
 	}, settings...)}
 	w.testServer = startServer(t, t.TempDir(), w.settings...)
-	if w.ann = w.authHeader("ann"); slices.Contains(settings, "tenants.demo.policy.ask_age=true") {
+	w.ann = w.authHeader("ann")
+	if slices.Contains(settings, "tenants.demo.policy.ask_age=true") {
 		w.callOK("ann", "Ages.Declare", `{"birth_date":"1990-01-01","country":"US"}`)
 	}
 	w.callOK("ann", "Consents.Give", `{"purpose":"assistants","version":1}`)
@@ -125,7 +126,10 @@ func (w *aiFixture) awaitEnding(ending string) {
 func (w *aiFixture) modelInput() string { return fmt.Sprint(w.model.Requests()) }
 
 func scriptedModel(h http.HandlerFunc) *fake.Server {
-	return &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool { h(w, r); return true }}
+	return &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+		h(w, r)
+		return true
+	}}
 }
 
 // streamDeltas returns a handler that sends some deltas as a stream, and then the rest.
@@ -198,7 +202,9 @@ func TestAIAPI_EnforcesScopesSuspensionAndSignOut(t *testing.T) {
 	key := func(scopes ...string) string {
 		return w.runKey(t, httpapi.KeysRequest{Create: scopes[len(scopes)-1], Scopes: scopes}, "")
 	}
-	all, writes, hello := key(allScopes...), key("write"), chatBody("hello")
+	all := key(allScopes...)
+	writes := key("write")
+	hello := chatBody("hello")
 	w.Post(t, "chat/completions", hello, bearer(writes, "ann")...).Want(t, 200, "stand-in")
 	w.callOK("ann", "Credentials.Log", `{}`).Want(t, 200, `"detail":"/v1/chat/completions","server_key":"write"`)
 	w.Post(t, "chat/completions", chatBody("a", `"kith_tools":["list_dialogs"]`), bearer(writes, "ann")...).Want(t, 403, "read scope")
@@ -237,7 +243,8 @@ func TestAIAPI_CancelsModelRequest(t *testing.T) {
 				if stream {
 					resp = w.readResponse(conn)
 				}
-				if c.do(w, conn); c.error != "" {
+				c.do(w, conn)
+				if c.error != "" {
 					if !stream {
 						resp = w.readResponse(conn)
 					}
@@ -256,8 +263,10 @@ func TestAIAPI_CancelsModelRequest(t *testing.T) {
 func TestAIAPI_AnswerEndsWithServerKeyOrUser(t *testing.T) {
 	t.Parallel()
 	w := newAIFixture(t, scriptedModel(streamThenStall))
-	stays, goes := w.runKey(t, httpapi.KeysRequest{Create: "stays", Scopes: allScopes}, ""), w.runKey(t, httpapi.KeysRequest{Create: "goes", Scopes: allScopes}, "")
-	first, second := w.readResponse(w.openChat(chatBody("a", streamed), bearer(goes, "ann"))), w.readResponse(w.openChat(chatBody("b", streamed), bearer(stays, "ann")))
+	stays := w.runKey(t, httpapi.KeysRequest{Create: "stays", Scopes: allScopes}, "")
+	goes := w.runKey(t, httpapi.KeysRequest{Create: "goes", Scopes: allScopes}, "")
+	first := w.readResponse(w.openChat(chatBody("a", streamed), bearer(goes, "ann")))
+	second := w.readResponse(w.openChat(chatBody("b", streamed), bearer(stays, "ann")))
 	w.runKey(t, httpapi.KeysRequest{Revoke: "goes"}, "")
 	if rest := w.readBody(first); !strings.Contains(rest, "was revoked") {
 		t.Errorf("the response is %s, want it to end with the key", rest)
@@ -336,7 +345,10 @@ func TestAIAPI_HidesProviderErrors(t *testing.T) {
 		{streamDeltas("data: {canary\n\n", manyWords), 200, `data: {"error":{"code":"model_failed"`, "FAILED"},
 		{streamDeltas(modelDone, `{"content":"`+strings.Repeat("a ", 70_000)+`"}`), 200, `"finish_reason":"length"`, "TOO_LARGE"},
 	}
-	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { cases[n].model(w, r); return true }})
+	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+		cases[n].model(w, r)
+		return true
+	}})
 	for _, c := range cases {
 		if got := w.chat("hello", streamed).Want(t, c.status, c.want); strings.Contains(got.Text, "canary") || strings.Contains(got.Text, "[DONE]") != (c.ending == "TOO_LARGE") {
 			t.Errorf("the response is %.500s", got.Text)
@@ -361,7 +373,10 @@ func TestAIAPI_ModeratesInputAndOutput(t *testing.T) {
 		streamDeltas(modelDone, manyWords, `{"content":"Buy mira"}`, `{"content":"cle pills now"}`),
 		streamDeltas(modelDone, `{"tool_calls":[{"function":{"name":"f","arguments":`+hidden+`}}]}`),
 	}
-	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }},
+	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+		answers[n/2](w, r)
+		return true
+	}},
 		"assistants.sage.embedding_model=small")
 	for _, body := range []string{
 		`{"model":"sage","messages":[{"role":"system","content":"miracle pills"},{"role":"user","content":"go on"}]}`,
@@ -393,7 +408,10 @@ func TestAIAPI_ModeratesUnescapedJSON(t *testing.T) {
 		streamDeltas(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
 		streamDeltas(modelDone, `{"content":"[\"\\fake pills\"]"}`), // People read the letter of an escape.
 	}
-	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }},
+	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+		answers[n/2](w, r)
+		return true
+	}},
 		"tenants.demo.review.rules.fakes.words=fake pills")
 	for n, want := range []string{"content_filter", "content_filter", `green\\ntea`, `green\\ntea`, "content_filter", "content_filter"} {
 		if got := w.chat("hello", fmt.Sprint(`"stream":`, n%2 == 1), `"response_format":{"type":"json_object"}`).Want(t, 200, want); strings.Contains(got.Text, "pills") {
@@ -409,7 +427,10 @@ func TestAIAPI_ModeratesEscapesWithoutResponseFormat(t *testing.T) {
 		streamDeltas(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
 		streamDeltas(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
 	}
-	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }})
+	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+		answers[n/2](w, r)
+		return true
+	}})
 	for n, want := range []string{`"content":null`, "content_filter", `"finish_reason":"stop"`, `"finish_reason":"stop"`} {
 		w.chat("hello", fmt.Sprint(`"stream":`, n%2 == 1)).Want(t, 200, want)
 	}
@@ -441,7 +462,8 @@ func TestAIAPI_RefusesDuringModerationOutage(t *testing.T) {
 	w := newAIFixture(t, fake.New(), "tenants.demo.review.moderation.url="+down.URL, "tenants.demo.review.when_down=refuse")
 	w.chat("hello").Want(t, 503, "reviewer_down")
 	w.Post(t, "moderations", `{"input":"a"}`, w.ann...).Want(t, 503, "reviewer_down")
-	if w.awaitEnding("UNREVIEWED"); len(w.model.Requests()) > 0 {
+	w.awaitEnding("UNREVIEWED")
+	if len(w.model.Requests()) > 0 {
 		t.Errorf("the model has got %s", w.modelInput())
 	}
 }

@@ -84,7 +84,8 @@ func TestAITools_ShowOnlyGrantedAndAllowedData(t *testing.T) {
 
 	w.wantToolResults("search_messages ferry", `{"note":"The person has allowed you to read nothing. They can do so in the app."}`)
 	w.grant(`"scope":"CONVERSATION","conversation_id":%s`, tribe)
-	if w.chat("search_messages ferry").Want(t, 200, "given none"); strings.Contains(w.model.Requests()[2].String(), "tools") {
+	w.chat("search_messages ferry").Want(t, 200, "given none")
+	if strings.Contains(w.model.Requests()[2].String(), "tools") {
 		t.Error("a request that has not asked for Kith's tools has got them")
 	}
 	quoted, _ := json.Marshal(promptInjection)
@@ -151,7 +152,8 @@ func TestAITools_LimitCalls(t *testing.T) {
 	}
 	w.grant(`"scope":"CONVERSATION","conversation_id":%s`, tribe)
 	got := w.chat("hello", `"kith_tools":["search_messages"]`).Want(t, 200, `"finish_reason":"length"`).Want(t, 200, `"partial":true`)
-	results, requests := w.toolResults(), w.model.Requests()
+	results := w.toolResults()
+	requests := w.model.Requests()
 	shown := strings.Count(results, `"source"`)
 	if len(requests) != 5 || !strings.Contains(requests[4].String(), `"tool_choice":"none"`) || strings.Contains(got.Text, "tool_calls") {
 		t.Errorf("the model was asked %d times, and the response is %s", len(requests), got.Text)
@@ -173,7 +175,8 @@ func TestAITools_ReadNothingAfterGrantExpires(t *testing.T) {
 	var granted struct{ Grant struct{ Until int64 } }
 	w.MustCall(t, "ann", "Assistants.Grant", `{"assistant":"assistant~sage","seconds":2,"scope":"CONVERSATION","conversation_id":`+tribe+`}`, &granted)
 	until.Store(granted.Grant.Until)
-	if w.chat("search_messages ferry", allKithTools).Want(t, 200, "A tool said"); strings.Contains(w.modelInput(), "canary") {
+	w.chat("search_messages ferry", allKithTools).Want(t, 200, "A tool said")
+	if strings.Contains(w.modelInput(), "canary") {
 		t.Errorf("the model was shown %s", w.toolResults())
 	}
 }

@@ -120,7 +120,9 @@ func TestAssistants_ReceiptHidesOmittedAuthors(t *testing.T) {
 	a := newAssistantFixture(t, fake.New())
 	group := a.createGroup(t, "bob", "cem", "dan")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
-	own, cited, other := a.SendText(t, "bob", group, "one"), a.SendText(t, "cem", group, "two"), a.SendText(t, "dan", group, "three")
+	own := a.SendText(t, "bob", group, "one")
+	cited := a.SendText(t, "cem", group, "two")
+	other := a.SendText(t, "dan", group, "three")
 	a.grant(t, group)
 	answer := a.mention(t, "ann", group, 0, "repeat: [2]")
 	receipt := func(user string) string {

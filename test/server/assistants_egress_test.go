@@ -38,7 +38,8 @@ func TestEgress_OmitsTextDeletedWhileQueued(t *testing.T) {
 		reviewed.CompareAndSwap(false, strings.Contains(text, "Where is the key?"))
 		return false
 	}), "assistants.ask.max_streams=1")...)
-	group, busy := a.createGroup(t, "bob"), a.askUntilStreaming(t, "Hello")
+	group := a.createGroup(t, "bob")
+	busy := a.askUntilStreaming(t, "Hello")
 	secret := a.SendText(t, "bob", group, "The key is under the mat")
 	a.forward(t, "ann", group, secret, a.chat)
 	question := a.SendText(t, "ann", a.chat, "Where is the key?")
@@ -118,7 +119,8 @@ func TestEgress_ProviderChangeEndsConsent(t *testing.T) {
 func TestEgress_IncludesTribeCommentsDatesAndLinks(t *testing.T) {
 	t.Parallel()
 	w := newAIFixture(t, fake.New())
-	tribe, day := w.createHarbourTribe(), time.Now().AddDate(0, 0, 30).Format(time.DateOnly)
+	tribe := w.createHarbourTribe()
+	day := time.Now().AddDate(0, 0, 30).Format(time.DateOnly)
 	const meetup = `{"conversation_id":%s,"request_id":%q,"title":%[2]q,"starts":"%sT06:00","ends":"%[3]sT07:30","zone":"Asia/Tokyo","address":"canary pier"}`
 	w.callOK("ann", "Meetups.Create", meetup, tribe, "Dawn paddle", day)
 	w.callOK("ann", "Meetups.Cancel", `{"conversation_id":%s,"seq":%s}`, tribe, w.callOK("ann", "Meetups.Create", meetup, tribe, "Regatta", day).Field("seq"))

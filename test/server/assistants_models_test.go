@@ -12,7 +12,10 @@ var answerWithReasoning = streamDeltas(modelDone,
 
 func TestAssistants_OmitReasoning(t *testing.T) {
 	t.Parallel()
-	model := &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool { answerWithReasoning(w, r); return true }}
+	model := &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+		answerWithReasoning(w, r)
+		return true
+	}}
 	got := newAssistantFixture(t, model, "assistants.ask.silence=2m", "assistants.ask.first_token_timeout=10m").ask(t, "When is high tide?")
 	if got.Text != "High tide is at six." || got.Label.Ending != "COMPLETE" {
 		t.Errorf("answer = %q (%s), want only the last sentence", got.Text, got.Label.Ending)

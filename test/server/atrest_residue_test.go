@@ -41,7 +41,8 @@ func (s *testServer) secretCanaries(t *testing.T) []string {
 // allCanaries returns everything that must not be readable on the node's disk, also in hex and base64.
 func (s *testServer) allCanaries(t *testing.T) []string {
 	t.Helper()
-	keys, secret := s.DB.Keys(), s.DB.Secret()
+	keys := s.DB.Keys()
+	secret := s.DB.Secret()
 	text, err := keys.ReadSecret(auth.OwnKeyPath(s.Dir, "demo"))
 	must(t, err)
 	signingKey, _ := pem.Decode(text)

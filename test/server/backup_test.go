@@ -80,7 +80,8 @@ func TestBackup_UnderLoadIsRestorable(t *testing.T) {
 		t.Errorf("kith backup printed %s", out.String())
 	}
 	must(t, (&cli.VerifyCmd{Dir: dest, Most: 10}).Execute(&out, &out))
-	old, oldEpoch := s.History(t, conversation), s.epoch(t, conversation)
+	old := s.History(t, conversation)
+	oldEpoch := s.epoch(t, conversation)
 
 	data := s.newDataDirWithKeys(t)
 	must(t, (&cli.RestoreCmd{Src: dest, Dest: data}).Execute(&out, &out))

@@ -67,7 +67,8 @@ func TestBotAPI_AcceptsEveryEncoding(t *testing.T) {
 func TestBotAPI_SendsEditsAndDeletes(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	b, ann := s.createBot(t, cli.BotCreateCmd{Username: "echo_bot"}), s.clientFor(t, "ann")
+	b := s.createBot(t, cli.BotCreateCmd{Username: "echo_bot"})
+	ann := s.clientFor(t, "ann")
 	conversation, chat := b.startChat("ann")
 	ann.call("Profiles.ClaimName", `{"username":"annie"}`)
 	s.AwaitSettled()
@@ -125,7 +126,8 @@ func TestBotAPI_SendsEditsAndDeletes(t *testing.T) {
 func TestBotAPI_GroupsAndMenus(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	b, ann := s.createBot(t, cli.BotCreateCmd{Username: "menu_bot"}), s.clientFor(t, "ann")
+	b := s.createBot(t, cli.BotCreateCmd{Username: "menu_bot"})
+	ann := s.clientFor(t, "ann")
 	group := b.joinGroup()
 	ann.call("Groups.SetUsername", `{"conversation_id":%s,"username":"the_club"}`, group)
 	s.AwaitSettled()
@@ -150,7 +152,9 @@ func TestBotAPI_GroupsAndMenus(t *testing.T) {
 func TestBotAPI_RendersUpdates(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	b, ann, bob := s.createBot(t, cli.BotCreateCmd{Username: "greeter_bot"}), s.clientFor(t, "ann"), s.clientFor(t, "bob")
+	b := s.createBot(t, cli.BotCreateCmd{Username: "greeter_bot"})
+	ann := s.clientFor(t, "ann")
+	bob := s.clientFor(t, "bob")
 	ann.call("Profiles.Change", `{"first_name":"Ann"}`)
 	wantLast := func(parts ...string) servertest.Response {
 		t.Helper()
@@ -205,7 +209,8 @@ func TestBotAPI_LimitsEachBotSeparately(t *testing.T) {
 	const policy = "tenants.demo.policy."
 	s := startServer(t, t.TempDir(), policy+"bot_chat_messages_per_minute=1", policy+"bot_group_messages_per_minute=1", policy+"bot_messages_per_second=1",
 		policy+"requests_per_minute=1", policy+"request_burst=15") // The limit for users must not apply.
-	flooder, other := s.createBot(t, cli.BotCreateCmd{Username: "flood_bot"}), s.createBot(t, cli.BotCreateCmd{Username: "other_bot"})
+	flooder := s.createBot(t, cli.BotCreateCmd{Username: "flood_bot"})
+	other := s.createBot(t, cli.BotCreateCmd{Username: "other_bot"})
 	const message = `{"chat_id":%v,"text":"a"}`
 	_, ann := flooder.startChat("ann")
 	for _, chat := range []any{ann, "-" + flooder.joinGroup()} {
@@ -224,7 +229,8 @@ func TestBotAPI_LimitsEachBotSeparately(t *testing.T) {
 func TestBotAPI_LimitsRequestsAndStorage(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.bot_requests_per_minute=100", "tenants.demo.policy.account_daily_write_bytes=8KiB")
-	flooder, writer := s.createBot(t, cli.BotCreateCmd{Username: "flood_bot"}), s.createBot(t, cli.BotCreateCmd{Username: "writer_bot"})
+	flooder := s.createBot(t, cli.BotCreateCmd{Username: "flood_bot"})
+	writer := s.createBot(t, cli.BotCreateCmd{Username: "writer_bot"})
 	floodUntilLimited(t, 10, func(int) servertest.Response { return flooder.tryCall("getMe", "") })
 	_, chat := writer.startChat("ann")
 	var last servertest.Response

@@ -161,7 +161,9 @@ func TestBotGroups_AdministratorsIncludeModerators(t *testing.T) {
 func TestBotGroups_PinsObeyPrivacyMode(t *testing.T) {
 	t.Parallel()
 	c := startModeratedChat(t, "Groups")
-	first, second, hidden := c.s.SendText(t, "bob", c.id, "/first"), c.s.SendText(t, "bob", c.id, "/second"), c.s.SendText(t, "bob", c.id, "secret")
+	first := c.s.SendText(t, "bob", c.id, "/first")
+	second := c.s.SendText(t, "bob", c.id, "/second")
+	hidden := c.s.SendText(t, "bob", c.id, "secret")
 	c.as("ann", "Pins.Pin", `,"seq":%d`, hidden)
 	c.onChat("getChat", "").Want(t, 200, `"can_pin_messages":false`).WantNot(t, "pinned_message")
 	c.onChat("pinChatMessage", `,"message_id":%d`, first).Want(t, 400, "not enough rights to manage pinned messages")

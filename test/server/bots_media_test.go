@@ -165,7 +165,8 @@ func TestBotMedia_UserKeepsControlOfTheirFiles(t *testing.T) {
 	}
 	seq := c.ann.call("Messages.Send", `{"conversation_id":%s,"content":{"album":{"caption":"Trip","items":[%s,%s]}}}`, c.conversation, photo(), photo()).Field("seq")
 	updates := c.awaitUpdates(2)
-	first, second := updates[0].Message, updates[1].Message
+	first := updates[0].Message
+	second := updates[1].Message
 	if first.MediaGroupID != second.MediaGroupID || first.Caption != "Trip" || second.Caption != "" || first.Photo[0] == second.Photo[0] {
 		t.Fatalf("got %+v and %+v, want two photos of one album", first, second)
 	}

@@ -12,7 +12,8 @@ import (
 
 // beginPoll starts a long poll. The returned function waits for its status and body.
 func (b testBot) beginPoll() (result func() string) {
-	client, done := b.s.anonymousClient(b.t), make(chan string, 1)
+	client := b.s.anonymousClient(b.t)
+	done := make(chan string, 1)
 	go func() {
 		resp, err := client.tryOpen("GET", "/bot"+b.Token+"/getUpdates?timeout=59", nil, "X-Forwarded-For", "203.0.113.1")
 		if err != nil {

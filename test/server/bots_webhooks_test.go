@@ -72,7 +72,8 @@ func (b testBot) webhookInfo() botapi.WebhookInfo {
 // createWebhookBot returns a bot that has a webhook and a chat with ann.
 func (s *testServer) createWebhookBot(t *testing.T, username string) (testBot, *botEndpoint, json.Number) {
 	t.Helper()
-	b, e := s.createBot(t, cli.BotCreateCmd{Username: username, InsecureURLs: true}), newBotEndpoint(t)
+	b := s.createBot(t, cli.BotCreateCmd{Username: username, InsecureURLs: true})
+	e := newBotEndpoint(t)
 	chat := b.startEmptyChat("ann")
 	b.call("setWebhook", `{"url":%q,"secret_token":"s3cret","max_connections":2,"allowed_updates":["message"]}`, e.URL)
 	return b, e, chat

@@ -30,7 +30,8 @@ func sendUntilRefused(t *testing.T, c httpClient, conversation string, most int)
 			got.Want(t, 413, "your daily storage limit")
 			return request, reply
 		}
-		request, reply = next, got
+		request = next
+		reply = got
 	}
 	t.Fatalf("more than %d messages were accepted", most)
 	return request, reply
@@ -40,7 +41,9 @@ func TestBudget_StopsFloodAndKeepsEssentialMethods(t *testing.T) {
 	t.Parallel()
 	skipBeforeMidnight(t)
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_write_bytes=100KiB")
-	direct, ann, bob := s.OpenDirect(t), s.clientFor(t, "ann"), s.clientFor(t, "bob")
+	direct := s.OpenDirect(t)
+	ann := s.clientFor(t, "ann")
+	bob := s.clientFor(t, "bob")
 	own := s.SendText(t, "ann", direct, "hello")
 	tribe := bob.call("Tribes.Create", `{"request_id":"t","name":"Harbour","visibility":"PUBLIC"}`).Field("conversation_id")
 	ann.call("Groups.Join", `{"conversation_id":%s}`, tribe)
@@ -71,7 +74,8 @@ func TestBudget_BotsSpendTheirOwners(t *testing.T) {
 	t.Parallel()
 	skipBeforeMidnight(t)
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_write_bytes=256KiB", "tenants.demo.policy.tenant_daily_write_bytes=1MiB")
-	eve, direct := s.clientFor(t, "eve"), s.OpenDirect(t)
+	eve := s.clientFor(t, "eve")
+	direct := s.OpenDirect(t)
 	newBot := func(name string) testBot {
 		return testBot{t: t, s: s, Token: eve.call("BotTokens.CreateBot", `{"username":%q}`, name).Field("token")}
 	}
@@ -142,7 +146,8 @@ func TestBudget_FullDiskKeepsEssentialMethods(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	direct := s.OpenDirect(t)
-	own, theirs := s.SendText(t, "ann", direct, "hello"), s.SendText(t, "bob", direct, "spam")
+	own := s.SendText(t, "ann", direct, "hello")
+	theirs := s.SendText(t, "bob", direct, "spam")
 	s.connect(t, "ann", "laptop")
 	s.Close(t)
 	s = startServer(t, dir, "storage.min_free_bytes=1024GiB", smallBudget, "tenants.demo.policy.tenant_daily_write_bytes=1GiB")

@@ -22,7 +22,9 @@ func TestLiveKit_AdmitsOnlyJoinedDevices(t *testing.T) {
 	t.Cleanup(livekit.Close)
 	address := livekit.Listener.Addr().String()
 	c := servertest.Config(t, t.TempDir(), "tenants.demo.policy.end_to_end_encryption=true")
-	c.Calls.LiveKit.URL, c.Calls.LiveKit.APIKey, c.Calls.LiveKit.APISecret = "ws://"+address, "key", strings.Repeat("s", 32)
+	c.Calls.LiveKit.URL = "ws://" + address
+	c.Calls.LiveKit.APIKey = "key"
+	c.Calls.LiveKit.APISecret = strings.Repeat("s", 32)
 	s, err := startWithConfig(t, c)
 	must(t, err)
 	policy := s.Get(t, "/").Header.Get("Content-Security-Policy")
@@ -50,7 +52,8 @@ func TestLiveKit_AdmitsOnlyJoinedDevices(t *testing.T) {
 	}
 
 	var changes sync.Map
-	room, endedRoom := claims.Video.Room, claims.Video.Room+"0"
+	room := claims.Video.Room
+	endedRoom := claims.Video.Room + "0"
 	livekit.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var req struct{ Room, Identity string }
 		if json.NewDecoder(r.Body).Decode(&req) == nil {
@@ -59,7 +62,10 @@ func TestLiveKit_AdmitsOnlyJoinedDevices(t *testing.T) {
 		fmt.Fprintf(w, `{"rooms": [{"name": %q}, {"name": %q}], "participants": [{"identity": "1"}, {"identity": %q}]}`, room, endedRoom, claims.Subject)
 	})
 	livekit.Start()
-	saw := func(change string) bool { _, ok := changes.Load(change); return ok }
+	saw := func(change string) bool {
+		_, ok := changes.Load(change)
+		return ok
+	}
 	servertest.Eventually(t, "eve is removed, and the ended call's room is closed", func() bool {
 		return saw("RemoveParticipant"+room+claims.Subject) && saw("DeleteRoom"+endedRoom)
 	})

@@ -61,7 +61,10 @@ func (a relayAccess) allocate(t *testing.T) (net.PacketConn, error) {
 	})
 	must(t, err)
 	must(t, client.Listen())
-	t.Cleanup(func() { udp.Close(); client.Close() })
+	t.Cleanup(func() {
+		udp.Close()
+		client.Close()
+	})
 	conn, err := client.Allocate()
 	if err != nil {
 		return nil, err
@@ -100,7 +103,8 @@ func TestCallRelay_ServesOnlyJoinedDevices(t *testing.T) {
 		}
 	}
 	s.joinCall(t, direct, "bob")
-	ann, beforeReload := s.relayAccess(t, "ann", call), s.relayAccess(t, "bob", call)
+	ann := s.relayAccess(t, "ann", call)
+	beforeReload := s.relayAccess(t, "bob", call)
 	s.joinCall(t, direct, "bob")
 	s.Calls.Sweep(t.Context())
 	_, err := beforeReload.allocate(t)

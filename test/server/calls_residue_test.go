@@ -50,7 +50,8 @@ func wantNoCallResidue(t *testing.T, logs string, nodes ...*testServer) {
 	bob.sendCanaries(t, ann)
 	ann.provokeErrors(t)
 	must(t, ann.Call(t.Context(), "Calls.Leave", &pb.LeaveCallRequest{ConversationId: ann.conversation, CallId: ann.call}, &pb.LeaveCallResponse{}))
-	if s.AwaitSettled(); len(nodes) > 1 {
+	s.AwaitSettled()
+	if len(nodes) > 1 {
 		s.wantEqualStores(t, len(nodes))
 	}
 
@@ -59,7 +60,8 @@ func wantNoCallResidue(t *testing.T, logs string, nodes ...*testServer) {
 	for _, node := range slices.Backward(nodes) {
 		node.Close(t)
 		wantInFiles(t, filepath.Join(node.Dir, datadir.Store), plainText)
-		if dirs = append(dirs, node.Dir); len(nodes) > 1 {
+		dirs = append(dirs, node.Dir)
+		if len(nodes) > 1 {
 			wantInFiles(t, filepath.Join(node.Dir, cluster.Folder, "log"), plainText)
 		}
 	}
@@ -84,7 +86,9 @@ type canaryCaller struct {
 
 func (s *testServer) joinCanaryCall(t *testing.T, user string, conversation uint64) canaryCaller {
 	t.Helper()
-	device, joined, servers := s.connect(t, user, "phone"), &pb.JoinCallResponse{}, &pb.CallServersResponse{}
+	device := s.connect(t, user, "phone")
+	joined := &pb.JoinCallResponse{}
+	servers := &pb.CallServersResponse{}
 	must(t, device.Call(t.Context(), "Calls.Join", &pb.JoinCallRequest{ConversationId: conversation}, joined))
 	req := &pb.CallServersRequest{ConversationId: conversation, CallId: joined.Call.CallId}
 	must(t, client.PostProto(t.Context(), s.HTTPURL(), s.DeviceToken(t, user, "phone", time.Hour), "Calls.Servers", req, servers))

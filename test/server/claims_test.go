@@ -26,7 +26,8 @@ func startWithFault(t *testing.T, profile, fault string, set ...string) *testSer
 	claimstest.RequireNamed(t, set...)
 	set = append(set, "tenants.demo.profile="+profile)
 	if strings.Contains(fault, "=") {
-		set, fault = append(set, "tenants.demo."+fault), ""
+		set = append(set, "tenants.demo."+fault)
+		fault = ""
 	}
 	cfg := servertest.Config(t, t.TempDir(), set...)
 	cfg.Mutant = mutant.Activate(mutant.ID(fault))

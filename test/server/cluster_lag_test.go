@@ -40,7 +40,8 @@ func startClusterWithLag(t *testing.T) (a, c *testServer, lag *sync.RWMutex) {
 	front, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	t.Cleanup(func() { front.Close() })
-	a, lag = startNode(t, t.TempDir(), "a"), &sync.RWMutex{}
+	a = startNode(t, t.TempDir(), "a")
+	lag = &sync.RWMutex{}
 	b := startNode(t, t.TempDir(), "b", a.invite(t)...)
 	own, err := net.Listen("tcp", servertest.UniqueAddr())
 	must(t, err)
@@ -52,8 +53,14 @@ func startClusterWithLag(t *testing.T) (a, c *testServer, lag *sync.RWMutex) {
 				outer.Close()
 				continue
 			}
-			go func() { _, _ = io.Copy(pausableWriter{inner, lag}, outer); inner.Close() }()
-			go func() { _, _ = io.Copy(outer, inner); outer.Close() }()
+			go func() {
+				_, _ = io.Copy(pausableWriter{inner, lag}, outer)
+				inner.Close()
+			}()
+			go func() {
+				_, _ = io.Copy(outer, inner)
+				outer.Close()
+			}()
 		}
 	}()
 	c = startNode(t, t.TempDir(), "c", append(a.invite(t), "cluster.listen="+own.Addr().String(), "cluster.advertise="+front.Addr().String())...)

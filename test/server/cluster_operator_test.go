@@ -105,7 +105,8 @@ func TestClusterJoin_WipedNodeServesNoEmptyStore(t *testing.T) {
 	_, err := tryStartNode(t, t.TempDir(), "b", usual...)
 	servertest.WantError(t, "an empty folder with the configuration that the invitation advises", err, "would start with no data")
 
-	join, dir := a.invite(t), t.TempDir()
+	join := a.invite(t)
+	dir := t.TempDir()
 	startNode(t, t.TempDir(), "b", join...)
 	_, err = tryStartNode(t, dir, "c", join...)
 	servertest.WantError(t, "an invitation that was used", err, "get a new one")
@@ -148,7 +149,8 @@ func TestCluster_NodeFarBehindFetchesSnapshot(t *testing.T) {
 	}
 	b.Close(t)
 	servertest.Eventually(t, "no node leads", func() bool { return a.Host.Status().Leader == "" })
-	if c = c.restart(t).awaitReady(t); c.History(t, id)[seq] != "while c was away" {
+	c = c.restart(t).awaitReady(t)
+	if c.History(t, id)[seq] != "while c was away" {
 		t.Error("the copy lacks a message")
 	}
 	a.wantEqualStores(t, 2)
@@ -159,14 +161,16 @@ func TestClusterRecover_ContinuesWithOneNode(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	id := a.OpenDirect(t)
-	seq, epoch := c.SendText(t, "ann", id, "before the fire"), c.epoch(t, id)
+	seq := c.SendText(t, "ann", id, "before the fire")
+	epoch := c.epoch(t, id)
 	c.Close(t)
 	servertest.WantError(t, "to recover beside a majority", c.recoverCluster("c\n"), "the cluster is working")
 	a.Close(t)
 	b.Close(t)
 	servertest.WantError(t, "another answer than its name", c.recoverCluster("yes\n"), "nothing was changed")
 	must(t, c.recoverCluster("c\n"))
-	if c = c.restart(t).awaitReady(t); c.History(t, id)[seq] != "before the fire" || c.epoch(t, id) == epoch {
+	c = c.restart(t).awaitReady(t)
+	if c.History(t, id)[seq] != "before the fire" || c.epoch(t, id) == epoch {
 		t.Error("the message is lost, or clients would not load everything again")
 	}
 	servertest.WantError(t, "a second recover", b.recoverCluster("b\n"), "Do not recover a second time")
@@ -234,7 +238,8 @@ func TestClusterJoin_BySecretSharesNewTenant(t *testing.T) {
 	for i, s := range all {
 		s.Close(t)
 		all[i] = s.restart(t, "tenants.shop.profile=bench")
-		if awaitHealthy(t, all...); i == 0 {
+		awaitHealthy(t, all...)
+		if i == 0 {
 			servertest.Eventually(t, "the status says that the settings differ", func() bool { return strings.Contains(all[1].clusterStatus(), "Configure the same tenants") })
 		}
 	}
@@ -282,7 +287,9 @@ func TestCluster_NewMethodsWaitForLastUpgrade(t *testing.T) {
 
 func TestClusterJoin_RejectsDataDirOfOtherCluster(t *testing.T) {
 	t.Parallel()
-	a, other, secret := startNode(t, t.TempDir(), "a"), startNode(t, t.TempDir(), "b"), filepath.Join(t.TempDir(), "secret")
+	a := startNode(t, t.TempDir(), "a")
+	other := startNode(t, t.TempDir(), "b")
+	secret := filepath.Join(t.TempDir(), "secret")
 	own := other.invite(t)
 	other.Close(t)
 	must(t, os.WriteFile(secret, randomBytes(32), 0o600))
@@ -358,9 +365,11 @@ func TestClusterRemove_HandsOverFiles(t *testing.T) {
 
 func TestCluster_RestoreMergesErasuresOfOtherNode(t *testing.T) {
 	t.Parallel()
-	s, other := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "erased.txt")
+	s := startServer(t, t.TempDir())
+	other := filepath.Join(t.TempDir(), "erased.txt")
 	backup, _ := s.backUp(t, "nightly")
-	to, erased := s.newDataDirWithKeys(t), datadir.Erasure{At: 1, User: 7, Tenant: "demo"}
+	to := s.newDataDirWithKeys(t)
+	erased := datadir.Erasure{At: 1, User: 7, Tenant: "demo"}
 	must(t, datadir.WriteErased(other, datadir.FormatErased([]datadir.Erasure{erased})))
 	must(t, (&cli.RestoreCmd{Src: backup, Dest: to, Erased: []string{other}}).Execute(io.Discard, io.Discard))
 	if list, err := datadir.ReadErased(datadir.ErasureListsIn(to)...); !slices.Contains(list, erased) {

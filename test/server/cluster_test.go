@@ -57,7 +57,8 @@ func TestCluster_GrowsAndChangesLeaderUnderLoad(t *testing.T) {
 
 func TestCluster_EveryNodeServesEveryFeature(t *testing.T) {
 	t.Parallel()
-	hook, provider := newWebhookEndpoint(t), httptest.NewServer(slowModel())
+	hook := newWebhookEndpoint(t)
+	provider := httptest.NewServer(slowModel())
 	t.Cleanup(provider.Close)
 	a, b, c := startCluster(t, append(hook.settings, "assistants.ask.url="+provider.URL+"/v1", "assistants.ask.model=small")...)
 	a.makeLeader(t)
@@ -110,7 +111,8 @@ func TestCluster_EveryNodeServesEveryFeature(t *testing.T) {
 }
 
 func checkPresenceAcrossNodes(t *testing.T, b, c *testServer, in json.Number) {
-	ann, bob := b.connect(t, "ann", "tablet"), c.connect(t, "bob", "tablet")
+	ann := b.connect(t, "ann", "tablet")
+	bob := c.connect(t, "bob", "tablet")
 	online := func() bool {
 		return strings.Contains(c.clientFor(t, "bob").call("People.Get", `{"user_ids":["ann"]}`).Text, `"online":true`)
 	}
@@ -126,7 +128,8 @@ func checkPresenceAcrossNodes(t *testing.T, b, c *testServer, in json.Number) {
 
 func checkRoomAcrossNodes(t *testing.T, b, c *testServer) {
 	room := b.clientFor(t, "ann").call("Rooms.Create", `{"request_id":"hall","name":"Hall"}`).Field("conversation_id")
-	dan, eve := b.connect(t, "dan", "phone"), c.connect(t, "eve", "phone")
+	dan := b.connect(t, "dan", "phone")
+	eve := c.connect(t, "eve", "phone")
 	must(t, dan.Subscribe(t.Context(), "c:"+room))
 	must(t, eve.Subscribe(t.Context(), "c:"+room))
 	servertest.Eventually(t, "both are in the room", func() bool {
@@ -173,7 +176,8 @@ func TestCluster_ErasureLeavesNoResidue(t *testing.T) {
 	id := b.writeCanaries(t)
 	b.sendContent(t, "ann", id, `{"file":{"media":{"ref":%q}}}`, b.Upload(t, "ann", "letter", "canary-word in a file"))
 	awaitObjects(t, c.Config.FilesDir(), "canary-word in a file")
-	if c.Close(t); len(findInFiles(t, filepath.Join(c.Dir, "cluster"), canaries...)) == 0 {
+	c.Close(t)
+	if len(findInFiles(t, filepath.Join(c.Dir, "cluster"), canaries...)) == 0 {
 		t.Fatal("the test does not find what the log has")
 	}
 	b.erase(t, "ann")

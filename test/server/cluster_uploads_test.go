@@ -44,7 +44,9 @@ func TestClusterFiles_DiscardUnacknowledgedChunk(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			onA, onC, file := a.clientFor(t, "ann"), c.clientFor(t, "ann"), randomBytes(4*half)
+			onA := a.clientFor(t, "ann")
+			onC := c.clientFor(t, "ann")
+			file := randomBytes(4 * half)
 			ref := onA.beginUpload(len(file))
 			try(t, onA, b.clientFor(t, "ann"), onC, ref, file)
 			onC.wantFile("/v1/files/"+ref, file)

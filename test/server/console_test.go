@@ -89,7 +89,8 @@ func (s *testServer) setFailingWebhook(t *testing.T) {
 
 // setWebhook gives the demo tenant a webhook by reloading the configuration.
 func (s *testServer) setWebhook(url string) {
-	next, demo := s.Config, s.Config.Tenants["demo"]
+	next := s.Config
+	demo := s.Config.Tenants["demo"]
 	demo.Webhook = outbound.Webhook{URL: url, Secret: hookSecret, InsecureHTTP: true, InsecurePrivateAddresses: true}
 	next.Tenants = maps.Clone(next.Tenants)
 	next.Tenants["demo"] = demo
@@ -130,7 +131,8 @@ func TestConsole_RestrictsCallersAndEndpoints(t *testing.T) {
 func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	talk, p := s.OpenDirect(t), s.openConsole(t)
+	talk := s.OpenDirect(t)
+	p := s.openConsole(t)
 	s.setFailingWebhook(t)
 	var tail httpapi.TailResult
 	p.request("/admin/live", "{}", &tail)
@@ -174,7 +176,8 @@ func TestConsole_ShowsEffectiveSettings(t *testing.T) {
 	next := s.Config
 	demo := next.Tenants["demo"]
 	demo.Webhook = outbound.Webhook{URL: "https://hooks.example/kith/" + hookSecret, Secret: hookSecret}
-	next.MaxConnections, next.Tenants = 300, map[string]config.Tenant{"demo": demo, "new": demo}
+	next.MaxConnections = 300
+	next.Tenants = map[string]config.Tenant{"demo": demo, "new": demo}
 	s.Reread = func() (config.Config, error) { return next, nil }
 	s.Reload()
 	var shown struct{ Settings []console.Setting }
@@ -265,7 +268,9 @@ func TestConsole_PagingAndCountingCoverEachUserOnce(t *testing.T) {
 	t.Parallel()
 	const people = 1300
 	s := startWithAccounts(t, people)
-	p, seen, items := s.openConsole(t), map[string]bool{}, 0
+	p := s.openConsole(t)
+	seen := map[string]bool{}
+	items := 0
 	for after, first := uint64(0), true; first || after != 0; first = false {
 		var page struct {
 			Items []struct{ ID string }
@@ -275,11 +280,14 @@ func TestConsole_PagingAndCountingCoverEachUserOnce(t *testing.T) {
 		for _, one := range page.Items {
 			seen[one.ID] = true
 		}
-		if after, items = page.Next, items+len(page.Items); len(page.Items) != 50 {
+		after = page.Next
+		items = items + len(page.Items)
+		if len(page.Items) != 50 {
 			t.Fatalf("a page has %d people, want 50", len(page.Items))
 		}
 	}
-	accounts, census := s.Host.Registry.TableSchemas()["Account"], entity.TableStats{}
+	accounts := s.Host.Registry.TableSchemas()["Account"]
+	census := entity.TableStats{}
 	for !census.Done {
 		must(t, census.Count(s.DB, 7))
 		if n := census.Size(accounts).Rows; census.Shards > 16 && (n < people*3/4 || n > people*5/4) {

@@ -20,7 +20,8 @@ import (
 
 func TestDataDir_RefusesUnmountedFilesDisk(t *testing.T) {
 	t.Parallel()
-	disk, away := filepath.Join(t.TempDir(), "disk"), filepath.Join(t.TempDir(), "away")
+	disk := filepath.Join(t.TempDir(), "disk")
+	away := filepath.Join(t.TempDir(), "away")
 	s := startServer(t, t.TempDir(), "files.dir="+disk)
 	ref := s.Upload(t, "ann", "a", "letter")
 	s.AwaitSettled()
@@ -42,7 +43,8 @@ func TestDataDir_RefusesUnmountedFilesDisk(t *testing.T) {
 
 func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
 	t.Parallel()
-	s, file := startServer(t, t.TempDir()), randomBytes(200_000)
+	s := startServer(t, t.TempDir())
+	file := randomBytes(200_000)
 	ann := s.clientFor(t, "ann")
 	path := "/v1/files/" + ann.upload(file, "")
 	s.AwaitSettled()
@@ -113,7 +115,8 @@ func TestDataDir_StartDeletesObjectOfLostEvent(t *testing.T) {
 
 func TestDataDir_StartDeletesOrphanUploads(t *testing.T) {
 	t.Parallel()
-	s, file := startServer(t, t.TempDir()), randomBytes(1000)
+	s := startServer(t, t.TempDir())
+	file := randomBytes(1000)
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
 	ann.patch(ref, 0, file[:500]).Want(t, 204, "")
@@ -139,7 +142,8 @@ func TestDataDir_RestoreSendsNoErasedFileToScanner(t *testing.T) {
 	s.Upload(t, "ann", "diagnosis.pdf", "letter")
 	backup, _ := s.backUp(t, "before")
 	s.erase(t, "ann")
-	data, h := s.newDataDirWithKeys(t), newWebhookEndpoint(t)
+	data := s.newDataDirWithKeys(t)
+	h := newWebhookEndpoint(t)
 	must(t, restore(backup, data))
 	_, url, _ := strings.Cut(h.settings[0], "=")
 	startServer(t, data, "tenants.demo.scanner.url="+url).Upload(t, "bob", "recipe.pdf", "another")
@@ -162,7 +166,9 @@ func TestDataDir_StartDeletesPartialBackup(t *testing.T) {
 
 func TestDataDir_RehearsalHasNoOutsideEffects(t *testing.T) {
 	t.Parallel()
-	h, shared, backups := newWebhookEndpoint(t), t.TempDir(), t.TempDir()
+	h := newWebhookEndpoint(t)
+	shared := t.TempDir()
+	backups := t.TempDir()
 	settings := []string{"files.dir=" + shared, "backup.dir=" + backups}
 	s := startServer(t, t.TempDir(), settings...)
 	id := s.OpenDirect(t)

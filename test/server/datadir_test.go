@@ -39,11 +39,13 @@ func TestDataDir_KeyChangeNeedsConfirmation(t *testing.T) {
 	for name, replace := range map[string]func(string) error{"lost": func(string) error { return nil }, "another": func(path string) error { return auth.MakeOwnKey(nil, path) }} {
 		t.Run(name, func(t *testing.T) {
 			s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
-			key, fingerprint := auth.OwnKeyPath(s.Dir, "demo"), filepath.Join(s.Dir, "fingerprints", "demo")
+			key := auth.OwnKeyPath(s.Dir, "demo")
+			fingerprint := filepath.Join(s.Dir, "fingerprints", "demo")
 			oldToken := s.DeviceToken(t, "ann", "phone", 0)
 			must(t, os.Remove(key))
 			must(t, replace(key))
-			if s.Reload(); !s.ReloadFailed.Load() {
+			s.Reload()
+			if !s.ReloadFailed.Load() {
 				t.Error("a reload has accepted it")
 			}
 			s.Close(t)
@@ -65,7 +67,8 @@ func TestDataDir_OnlyRestoreChangesRestoreTime(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.WriteFile(filepath.Join(p.Dir, "restored.txt"), fmt.Appendln(nil, p.DB.Incarnation(), 17), 0o600))
 	s := startServer(t, p.Dir)
-	if s.Close(t); s.Host.RestoredAt != 17 {
+	s.Close(t)
+	if s.Host.RestoredAt != 17 {
 		t.Errorf("after a restart it is %d, want 17", s.Host.RestoredAt)
 	}
 	must(t, os.RemoveAll(filepath.Join(p.Dir, datadir.Store)))
@@ -83,7 +86,8 @@ func TestDataDir_RefusesBackup(t *testing.T) {
 
 func TestDataDir_UnencryptedBackupNeedsSigningKeys(t *testing.T) {
 	t.Parallel()
-	s, data := startServer(t, t.TempDir(), "encryption.enabled=false"), t.TempDir()
+	s := startServer(t, t.TempDir(), "encryption.enabled=false")
+	data := t.TempDir()
 	backup, _ := s.backUp(t, "plain")
 	key := auth.OwnKeyPath(data, "demo")
 	var said strings.Builder

@@ -17,7 +17,8 @@ const encryptDirects = "tenants.demo.policy.encrypt_directs=true"
 func startEncryptedGroup(t *testing.T) (s *testServer, ann, bob *e2eeDevice, group uint64) {
 	t.Helper()
 	s = startServer(t, t.TempDir())
-	ann, bob = s.openDevice(t, "ann", "phone", e2ee.Config{}), s.openDevice(t, "bob", "phone", e2ee.Config{})
+	ann = s.openDevice(t, "ann", "phone", e2ee.Config{})
+	bob = s.openDevice(t, "bob", "phone", e2ee.Config{})
 	return s, ann, bob, s.createEncryptedGroup(ann, bob)
 }
 
@@ -25,7 +26,8 @@ func TestEncryption_DirectReachesAllDevices(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), encryptDirects)
 	number, _ := s.OpenDirect(t).Int64() // It is a number.
-	id, ann := uint64(number), s.openDevice(t, "ann", "phone", e2ee.Config{})
+	id := uint64(number)
+	ann := s.openDevice(t, "ann", "phone", e2ee.Config{})
 	laptop := s.openDevice(t, "ann", "laptop", e2ee.Config{RecoveryKey: ann.RecoveryKey()})
 	first := queueText(t, ann.Conversation(id), "helo")
 	syncUntil(t, "ann waits for a device of bob", func() bool { return errors.Is(ann.Conversation(id).Blocked(), e2ee.ErrNoDevice) }, ann)
@@ -59,7 +61,8 @@ func TestEncryption_WrongRecoveryKey(t *testing.T) {
 		}
 	}
 	status := &pb.KeyStatusResponse{}
-	if ann.call("Keys.Status", &pb.KeyStatusRequest{}, status); len(status.Keys.Devices) != 1 {
+	ann.call("Keys.Status", &pb.KeyStatusRequest{}, status)
+	if len(status.Keys.Devices) != 1 {
 		t.Errorf("ann has %d devices, want 1", len(status.Keys.Devices))
 	}
 }
@@ -75,7 +78,8 @@ func TestEncryption_InsertedDeviceGetsNothing(t *testing.T) {
 	tamper(ann, "Keys.Get", func(reply *pb.GetKeysResponse) {
 		for _, keys := range reply.Users {
 			if keys.UserId == "bob" {
-				keys.MasterKey, keys.SelfSigningKey = genuine.Keys.MasterKey, genuine.Keys.SelfSigningKey
+				keys.MasterKey = genuine.Keys.MasterKey
+				keys.SelfSigningKey = genuine.Keys.SelfSigningKey
 			}
 		}
 	})
@@ -158,7 +162,9 @@ func TestEncryption_RejectsReplayAndForgery(t *testing.T) {
 func TestEncryption_RemovedMemberDecryptsNothingLater(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	ann, bob, cat := s.openDevice(t, "ann", "phone", e2ee.Config{}), s.openDevice(t, "bob", "phone", e2ee.Config{}), s.openDevice(t, "cat", "phone", e2ee.Config{})
+	ann := s.openDevice(t, "ann", "phone", e2ee.Config{})
+	bob := s.openDevice(t, "bob", "phone", e2ee.Config{})
+	cat := s.openDevice(t, "cat", "phone", e2ee.Config{})
 	group := s.createEncryptedGroup(ann, bob, cat)
 	ann.send(ann.Conversation(group), "before")
 	_, before := ann.lastMessage(group)
@@ -176,7 +182,8 @@ func TestEncryption_RemovedMemberDecryptsNothingLater(t *testing.T) {
 func TestEncryption_HiddenReaderIsReported(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	ann, bob := s.openDevice(t, "ann", "phone", e2ee.Config{}), s.openDevice(t, "bob", "phone", e2ee.Config{})
+	ann := s.openDevice(t, "ann", "phone", e2ee.Config{})
+	bob := s.openDevice(t, "bob", "phone", e2ee.Config{})
 	s.openDevice(t, "eve", "phone", e2ee.Config{})
 	chat := ann.Conversation(s.createEncryptedGroup(ann, bob))
 	tamper(ann, "Encryption.Roster", func(roster *pb.RosterResponse) { roster.UserIds = append(roster.UserIds, "eve") })

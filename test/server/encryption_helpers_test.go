@@ -46,10 +46,12 @@ func (s *testServer) tryOpenDevice(t *testing.T, user, name string, cfg e2ee.Con
 	target, err := url.Parse(d.url)
 	must(t, err)
 	proxy := httputil.NewSingleHostReverseProxy(target)
-	proxy.Transport, proxy.ModifyResponse = servertest.HTTPClient.Transport, d.rewriteReply
+	proxy.Transport = servertest.HTTPClient.Transport
+	proxy.ModifyResponse = d.rewriteReply
 	front := httptest.NewServer(proxy)
 	t.Cleanup(front.Close)
-	cfg.URL, cfg.Token = front.URL, func() (string, error) { return d.token, nil }
+	cfg.URL = front.URL
+	cfg.Token = func() (string, error) { return d.token, nil }
 	cfg.Now = func() time.Time { return time.Now().Add(d.ahead) }
 	d.Device, err = e2ee.Open(t.Context(), cfg)
 	return d, err
@@ -134,7 +136,8 @@ func (d *e2eeDevice) send(c *e2ee.Conversation, text string) (id string) {
 // lastMessage returns the latest event of a conversation, as the server stores it.
 func (d *e2eeDevice) lastMessage(conversation uint64) (*pb.Event, *pb.Encrypted) {
 	d.t.Helper()
-	page, sent := &pb.HistoryResponse{}, &pb.MessageSent{}
+	page := &pb.HistoryResponse{}
+	sent := &pb.MessageSent{}
 	d.call("Messages.History", &pb.HistoryRequest{ConversationId: conversation, Limit: 1}, page)
 	must(d.t, sent.UnmarshalVT(page.Events[0].Body))
 	return page.Events[0], sent.Content.GetEncrypted()

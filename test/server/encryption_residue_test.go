@@ -80,7 +80,8 @@ func TestEncryption_ServerHasNoPlainText(t *testing.T) {
 	t.Parallel()
 	nodes, logs := startLoggingCluster(t)
 	s := nodes[0]
-	ann, bob := s.openDevice(t, "ann", "phone", e2ee.Config{}), s.openDevice(t, "bob", "phone", e2ee.Config{})
+	ann := s.openDevice(t, "ann", "phone", e2ee.Config{})
+	bob := s.openDevice(t, "bob", "phone", e2ee.Config{})
 	group := s.createEncryptedGroup(ann, bob)
 	anns, bobs := startSecretChat(t, ann, bob)
 	exchangeCanaries(t, ann, bob, anns, bobs)
@@ -123,7 +124,8 @@ func TestEncryption_ServerHasNoPlainText(t *testing.T) {
 // identifiers returns all forms in which a row could refer to a device or its user.
 func (d *e2eeDevice) identifiers(tenant entity.Tenant) (forms [][]byte) {
 	d.t.Helper()
-	status, number := &pb.KeyStatusResponse{}, entity.UserNumber(tenant, d.User())
+	status := &pb.KeyStatusResponse{}
+	number := entity.UserNumber(tenant, d.User())
 	d.call("Keys.Status", &pb.KeyStatusRequest{}, status)
 	var device struct{ Keys map[string]string }
 	must(d.t, json.Unmarshal([]byte(status.Keys.Devices[0].DeviceKeys), &device))
@@ -179,7 +181,9 @@ func TestSecretChat_PurgeLeavesNoLink(t *testing.T) {
 	for _, user := range []string{"secret-ann", "secret-bob", "ordinary-cat", "ordinary-dan"} {
 		devices = append(devices, s.openDevice(t, user, "phone", e2ee.Config{}))
 	}
-	ann, bob, cat := devices[0], devices[1], devices[2]
+	ann := devices[0]
+	bob := devices[1]
+	cat := devices[2]
 	anns, bobs := startSecretChat(t, ann, bob)
 	exchangeCanaries(t, ann, bob, anns, bobs)
 	cat.call("Directs.Open", &pb.OpenDirectRequest{UserId: "ordinary-dan"}, &pb.OpenDirectResponse{})

@@ -23,7 +23,8 @@ func TestSecretChat_BindsOneDevice(t *testing.T) {
 	anns, bobs := startSecretChat(t, ann, bob)
 	queueText(t, anns, "hello")
 	syncUntil(t, "bob has the message", hasTexts(bobs, "hello"), laptop, ann, bob)
-	if laptop.sync(); len(laptop.SecretChats()) != 0 {
+	laptop.sync()
+	if len(laptop.SecretChats()) != 0 {
 		t.Error("the device that accepted later has the chat")
 	}
 	s.openDevice(t, "bob", "phone", e2ee.Config{RecoveryKey: bob.RecoveryKey()})
@@ -84,7 +85,8 @@ func TestSecretChat_IgnoresReplayedEnvelope(t *testing.T) {
 	must(t, anns.Delete(id))
 	syncUntil(t, "bob has deleted the message", func() bool { return ann.Pending() == 0 }, ann, bob)
 	ann.call("Mailbox.Send", replay, &pb.SendEnvelopesResponse{})
-	if bob.sync(); len(bobs.Messages()) != 0 || len(ann.mailbox().Envelopes) != 0 {
+	bob.sync()
+	if len(bobs.Messages()) != 0 || len(ann.mailbox().Envelopes) != 0 {
 		t.Errorf("after the replay, bob has %q and has sent %d envelopes", textsOf(bobs), len(ann.mailbox().Envelopes))
 	}
 }
@@ -94,7 +96,8 @@ func TestSecretChat_IgnoresReplayedEnvelope(t *testing.T) {
 func TestSecretChat_SurvivesReusedKey(t *testing.T) {
 	t.Parallel()
 	s, ann, bob := startSecretPair(t)
-	cat, used := s.openDevice(t, "cat", "phone", e2ee.Config{}), make(chan *pb.Prekey, 1)
+	cat := s.openDevice(t, "cat", "phone", e2ee.Config{})
+	used := make(chan *pb.Prekey, 1)
 	stop := tamper(cat, "Keys.Claim", func(reply *pb.ClaimKeysResponse) { used <- reply.Keys[0].Key })
 	startSecretChat(t, cat, bob)
 	stop()

@@ -54,7 +54,8 @@ func restoreAndWantErased(t *testing.T, from, to string, settings ...string) *te
 // unmountedDir returns a folder that not even root can write, until mount is called.
 func unmountedDir(t *testing.T) (dir string, mount func()) {
 	t.Helper()
-	dir, disk := filepath.Join(t.TempDir(), "backups"), filepath.Join(t.TempDir(), "disk")
+	dir = filepath.Join(t.TempDir(), "backups")
+	disk := filepath.Join(t.TempDir(), "disk")
 	must(t, os.Symlink(disk, dir))
 	return dir, func() { must(t, os.Mkdir(disk, 0o700)) }
 }
@@ -165,7 +166,8 @@ func TestErasureList_RetryDoesNotWaitForDisk(t *testing.T) {
 		q := &entity.PendingAsk{To: entity.Ref{Tenant: 1}, Req: &pb.RecordErasureRequest{User: 17, At: 2, ClaimedAt: 1}}
 		done := make(chan struct{})
 		s.Erasures.Answer(q, func() { close(done) })
-		if <-done; q.Outcome().Err != nil {
+		<-done
+		if q.Outcome().Err != nil {
 			t.Fatal(q.Outcome().Err)
 		}
 		must(t, os.WriteFile(filepath.Join(s.BackupDir, datadir.ErasedFile), []byte("junk\n"), 0o600))
@@ -188,7 +190,8 @@ func TestErasureList_RestoreSendsNoErasedDataToWebhook(t *testing.T) {
 	h = newWebhookEndpoint(t)
 	restoreAndWantErased(t, filepath.Join(s.BackupDir, "before"), t.TempDir(), h.settings...)
 	for body := ""; !strings.Contains(body, "the end"); {
-		if body = servertest.Receive(t, h.bodies); strings.Contains(body, "canary") {
+		body = servertest.Receive(t, h.bodies)
+		if strings.Contains(body, "canary") {
 			t.Fatalf("the webhook got %s", body)
 		}
 	}

@@ -147,7 +147,8 @@ func TestExport_IncludesCaseAttachments(t *testing.T) {
 func TestExport_IncludesAccessibleReceivedFiles(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	ab, nothing := s.OpenDirect(t), &struct{}{}
+	ab := s.OpenDirect(t)
+	nothing := &struct{}{}
 	joined := func(method, request string) json.Number {
 		var made struct {
 			ID json.Number `json:"conversation_id"`
@@ -223,7 +224,8 @@ type slowWriter struct {
 }
 
 func (d *slowWriter) Write(b []byte) (int, error) {
-	if d.bytes += len(b); d.bytes > 1<<20 && d.midway != nil {
+	d.bytes += len(b)
+	if d.bytes > 1<<20 && d.midway != nil {
 		d.midway()
 		d.midway = nil
 	}

@@ -100,7 +100,8 @@ func TestExport_ByOperator(t *testing.T) {
 		}
 		must(t, os.Remove(path))
 		told, err := s.Call("ann", "Accounts.GetExport", "{}")
-		if must(t, err); strings.Contains(told, "operator_at") == silent {
+		must(t, err)
+		if strings.Contains(told, "operator_at") == silent {
 			t.Errorf("silent: %v, and the devices get %s", silent, told)
 		}
 	}

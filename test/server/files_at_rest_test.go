@@ -79,7 +79,8 @@ func TestFilesAtRest_HideContentAndKeys(t *testing.T) {
 		wantOnlyEncrypted(t, s.Config.FilesDir(), text, files)
 	}
 
-	all, shown := s.referencedObjects(t), bytes.NewBufferString(fmt.Sprint(s.exportFiles(t, "ann")))
+	all := s.referencedObjects(t)
+	shown := bytes.NewBufferString(fmt.Sprint(s.exportFiles(t, "ann")))
 	refs := []entity.Ref{entity.User(1, "ann"), entity.Case(1, hold.id)}
 	for _, o := range all {
 		if o.Replace == nil {
@@ -126,8 +127,10 @@ func TestFilesAtRest_ConvertPlaintextInCluster(t *testing.T) {
 	hold := a.openLegalCase(t)
 	hold.decide(`"outcome":"HOLD"`)
 	hold.awaitCopy()
-	ann, long := a.clientFor(t, "ann"), []byte(fileCanary+" that was resumed")
-	attachment, ref := ann.uploadEncrypted(fileCanary), ann.beginUpload(len(long))
+	ann := a.clientFor(t, "ann")
+	long := []byte(fileCanary + " that was resumed")
+	attachment := ann.uploadEncrypted(fileCanary)
+	ref := ann.beginUpload(len(long))
 	ann.patch(ref, 0, long[:7]).Want(t, 204, "")
 	if _, err := a.encryptFiles(); err == nil || !strings.Contains(err.Error(), "requires an encrypted store") {
 		t.Errorf("conversion on an unencrypted node: %v", err)
@@ -158,7 +161,8 @@ func TestFilesAtRest_ConversionResumesAndSkipsCorruptObjects(t *testing.T) {
 	s.Files.EncryptAtRest = false
 	path := "/v1/files/" + s.Upload(t, "ann", "a", fileCanary)
 	s.AwaitSettled()
-	old, interrupted := s.referencedObjects(t)[0], strings.Repeat("1", 32)
+	old := s.referencedObjects(t)[0]
+	interrupted := strings.Repeat("1", 32)
 	submit := func(key objects.Key) bool {
 		req := old.Replace(&pb.ObjectReplacement{OldObject: old.Name, NewObject: interrupted, Key: key}).(*pb.ReplaceObjectRequest)
 		resp, err := s.CallOn(entity.Name(1, req.Shard), entity.Caller{Tenant: 1}, "Files.ReplaceObject", req)

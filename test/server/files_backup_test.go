@@ -68,7 +68,8 @@ func TestFilesBackup_RestoresFilesWithRows(t *testing.T) {
 	for _, c := range []cli.RestoreCmd{
 		{Src: backup, Salvage: true}, {Src: backup, FilesDir: t.TempDir()}, {Src: s.Dir, FilesFrom: old}, {Src: backup}, {Src: "the last one"},
 	} {
-		if c.Dest = s.newDataDirWithKeys(t); c.Src == "the last one" {
+		c.Dest = s.newDataDirWithKeys(t)
+		if c.Src == "the last one" {
 			c.Src = filepath.Join(restored, datadir.Store)
 		}
 		must(t, c.Execute(io.Discard, io.Discard))
@@ -106,7 +107,8 @@ func TestFilesBackup_MissesNoObjectDuringDeduplication(t *testing.T) {
 	var backups []string
 	for i := range 5 {
 		backup, said := s.backUp(t, fmt.Sprint(i))
-		if backups = append(backups, backup); strings.Contains(said, "lost") {
+		backups = append(backups, backup)
+		if strings.Contains(said, "lost") {
 			t.Errorf("kith backup printed %s", said)
 		}
 		if done, err := s.checkFiles(t, true); err != nil || done.Deleted > 0 {
@@ -160,7 +162,8 @@ func TestFilesBackup_OmitsOrphansAndReportsLosses(t *testing.T) {
 	must(t, os.Remove(objectFiles(t, s.Config.FilesDir())["lost"]))
 	s.addOrphanObject(t, strings.Repeat("0", 32), "stray", 0)
 	backup, said := s.backUp(t, "now")
-	if awaitObjects(t, filepath.Join(backup, datadir.Files), "kept"); !strings.Contains(said, "damaged files: 1.") {
+	awaitObjects(t, filepath.Join(backup, datadir.Files), "kept")
+	if !strings.Contains(said, "damaged files: 1.") {
 		t.Errorf("kith backup printed %s", said)
 	}
 }

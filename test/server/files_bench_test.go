@@ -54,7 +54,8 @@ func newFilesFixture(b *testing.B, files int) *filesFixture {
 		var writes []entity.Write
 		var original string
 		for i := range files {
-			object, content := fmt.Sprintf("%03x%029x", i*4096/files, rand.Uint64()), fmt.Sprintf("%016x%024x", rand.Uint64(), rand.Uint64())
+			object := fmt.Sprintf("%03x%029x", i*4096/files, rand.Uint64())
+			content := fmt.Sprintf("%016x%024x", rand.Uint64(), rand.Uint64())
 			path := filepath.Join(s.Config.FilesDir(), datadir.Objects, "1", object[:3], object)
 			must(b, os.MkdirAll(filepath.Dir(path), 0o700))
 			if i%maxHardLinks == 0 {
@@ -79,7 +80,8 @@ func newFilesFixture(b *testing.B, files int) *filesFixture {
 		must(b, err)
 		var list struct{ Files []struct{ Ref string } }
 		s.MustCall(b, fmt.Sprint("u", i), "Files.List", `{"limit":100}`, &list)
-		s.tokens, s.refs = append(s.tokens, token), append(s.refs, nil)
+		s.tokens = append(s.tokens, token)
+		s.refs = append(s.refs, nil)
 		for _, f := range list.Files[1:] {
 			s.refs[i] = append(s.refs[i], f.Ref)
 		}
@@ -150,7 +152,9 @@ func peakHeapGrowth(do func()) float64 {
 		metrics.Read(sample)
 		return float64(sample[0].Value.Uint64()) / (1 << 20)
 	}
-	before, most, over := live(), 0.0, make(chan struct{})
+	before := live()
+	most := 0.0
+	over := make(chan struct{})
 	go func() {
 		defer close(over)
 		do()
@@ -169,7 +173,8 @@ func peakHeapGrowth(do func()) float64 {
 // at once. The memory includes that of the clients.
 func BenchmarkLargeFiles(b *testing.B) {
 	const size, atOnce = 200_000_000, 4
-	s, most := startServer(b, b.TempDir()), 0.0
+	s := startServer(b, b.TempDir())
+	most := 0.0
 	token, err := s.UserToken("ann")
 	must(b, err)
 	b.ReportAllocs()

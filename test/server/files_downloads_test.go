@@ -54,7 +54,8 @@ func TestDownloads_ImageHasThumbnailsAndNoMetadata(t *testing.T) {
 	for size, width := range map[string]int{"": 1600, "medium": 1280, "small": 320} {
 		got := bob.request("GET", photo.path()+"&size="+size, nil).Want(t, 200, "")
 		img, err := jpeg.Decode(strings.NewReader(got.Text))
-		if must(t, err); img.Bounds().Dx() != width || !strings.HasSuffix(got.Text, "\xFF\xD9") {
+		must(t, err)
+		if img.Bounds().Dx() != width || !strings.HasSuffix(got.Text, "\xFF\xD9") {
 			t.Errorf("size %q is %v, want %d wide and nothing after its end", size, img.Bounds(), width)
 		}
 		if h := got.Header; h.Get("Content-Type") != "image/jpeg" || h.Get("Content-Disposition") != "inline" || h.Get("Cache-Control") != "no-store" {
@@ -89,7 +90,9 @@ func TestDownloads_Ranges(t *testing.T) {
 func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 	t.Parallel()
 	s, file := startServer(t, t.TempDir()), randomBytes(48<<20) // More than the buffers of the kernel.
-	ann, bob, cat := s.clientFor(t, "ann"), s.clientFor(t, "bob"), s.clientFor(t, "cat")
+	ann := s.clientFor(t, "ann")
+	bob := s.clientFor(t, "bob")
+	cat := s.clientFor(t, "cat")
 	video := ann.sendFile(s.createGroup(t), "file", ann.upload(file, ""))
 	key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, ""), "ann")}
 	nobody := httpClient{t: t, url: s.HTTPURL()}
@@ -117,7 +120,8 @@ func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 		nobody.request("GET", link, nil).Want(t, c.status, "")
 		time.Sleep(time.Second) // That is the promise.
 		n, err := io.Copy(io.Discard, running.Body)
-		if must(t, running.Body.Close()); err == nil {
+		must(t, running.Body.Close())
+		if err == nil {
 			t.Errorf("before a %d, a running download got all %d bytes", c.status, n)
 		}
 	}
@@ -143,9 +147,11 @@ func TestDownloads_DoNotDelayShutdown(t *testing.T) {
 func TestDownloads_LinkOpensOnlyItsFile(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
+	ann := s.clientFor(t, "ann")
+	nobody := httpClient{t: t, url: s.HTTPURL()}
 	club := s.createGroup(t)
-	one, other := ann.sendFile(club, "file", ann.upload([]byte("one"), "")), ann.sendFile(club, "file", ann.upload([]byte("other"), ""))
+	one := ann.sendFile(club, "file", ann.upload([]byte("one"), ""))
+	other := ann.sendFile(club, "file", ann.upload([]byte("other"), ""))
 	link := ann.link(one)
 	nobody.wantFile(link+"&seq="+other.seq, []byte("one"))
 	nobody.request("GET", strings.Replace(link, one.ref, other.ref, 1), nil).Want(t, 401, "this link")
@@ -157,7 +163,8 @@ func TestDownloads_LinkOpensOnlyItsFile(t *testing.T) {
 func TestDownloads_LinkDoesNotUseCreatorsRateLimit(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.requests_per_minute=120", "tenants.demo.policy.request_burst=30")
-	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
+	ann := s.clientFor(t, "ann")
+	nobody := httpClient{t: t, url: s.HTTPURL()}
 	link := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload([]byte("one"), "")))
 	other := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload([]byte("two"), "")))
 	for range 200 {
@@ -174,7 +181,8 @@ func TestDownloads_LinkDoesNotUseCreatorsRateLimit(t *testing.T) {
 func TestDownloads_LinkDoesNotUseCreatorsTransfers(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
+	ann := s.clientFor(t, "ann")
+	nobody := httpClient{t: t, url: s.HTTPURL()}
 	link := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload(randomBytes(16<<20), "")))
 	for range 33 {
 		paused, err := nobody.tryOpen("GET", link, nil)
@@ -187,7 +195,8 @@ func TestDownloads_LinkDoesNotUseCreatorsTransfers(t *testing.T) {
 
 func TestDownloads_DuplicatesShareAndRepairOneObject(t *testing.T) {
 	t.Parallel()
-	s, file := startServer(t, t.TempDir()), randomBytes(1000)
+	s := startServer(t, t.TempDir())
+	file := randomBytes(1000)
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
 	hers := ann.upload(file, "")
 	must(t, os.Truncate(filesIn(s.Config.FilesDir())[0], 10))
@@ -226,9 +235,13 @@ func TestDownloads_WaitForScanner(t *testing.T) {
 	}))
 	t.Cleanup(scanner.Close)
 	s := startServer(t, t.TempDir(), "tenants.demo.scanner.url="+scanner.URL)
-	ann, bob, club := s.clientFor(t, "ann"), s.clientFor(t, "bob"), s.createGroup(t)
+	ann := s.clientFor(t, "ann")
+	bob := s.clientFor(t, "bob")
+	club := s.createGroup(t)
 	send := func(file string) attachment { return ann.sendFile(club, "file", ann.upload([]byte(file), "")) }
-	difficult, good, bad := send("difficult"), send("harmless"), send("a virus")
+	difficult := send("difficult")
+	good := send("harmless")
+	bad := send("a virus")
 	servertest.Eventually(t, "the scanner fails", func() bool { return s.metric(t, "kith_files_problems_total", "scanner_down") > 0 })
 	bob.request("GET", good.path(), nil).Want(t, 409, "being scanned")
 

@@ -55,7 +55,8 @@ func (p httpClient) post(method, format string, args ...any) servertest.Response
 
 func TestEncryptedFiles_ResumeAfterRestart(t *testing.T) {
 	t.Parallel()
-	dir, content := t.TempDir(), randomBytes(300<<10)
+	dir := t.TempDir()
+	content := randomBytes(300 << 10)
 	s := startServer(t, dir)
 	ann := s.clientFor(t, "ann")
 	f := ann.beginEncrypted(len(content))
@@ -82,7 +83,9 @@ func TestEncryptedFiles_ChangeOnlyWithDeleteToken(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
-	f, twin, unfinished := ann.uploadEncrypted("sealed"), ann.uploadEncrypted("sealed"), ann.beginEncrypted(9)
+	f := ann.uploadEncrypted("sealed")
+	twin := ann.uploadEncrypted("sealed")
+	unfinished := ann.beginEncrypted(9)
 	ann.patchEncrypted(unfinished, 0, []byte("half")).Want(t, 204, "")
 
 	bob.patchEncrypted(f, 0, []byte("forged")).Want(t, 409, "upload_offset_mismatch")
@@ -121,7 +124,8 @@ func TestEncryptedFiles_SurviveCleanupAndRestore(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	ann := s.clientFor(t, "ann")
-	f, unfinished := ann.uploadEncrypted("sealed"), ann.beginEncrypted(8)
+	f := ann.uploadEncrypted("sealed")
+	unfinished := ann.beginEncrypted(8)
 	ann.patchEncrypted(unfinished, 0, []byte("half")).Want(t, 204, "")
 	backup, said := s.backUp(t, "now")
 	wantContains(t, "kith backup", said, "It contains 1 uploaded file (38 B)")
@@ -162,7 +166,8 @@ func TestEncryptedFiles_AreLimited(t *testing.T) {
 func (s *testServer) allRows(t *testing.T) map[string]string {
 	t.Helper()
 	s.AwaitSettled()
-	rows, all := s.DB.Snapshot(), map[string]string{}
+	rows := s.DB.Snapshot()
+	all := map[string]string{}
 	must(t, rows.Scan([]byte{0}, []byte{0xff, 0xff}, false, func(key, value []byte) bool {
 		all[string(key)] = string(value)
 		return true
@@ -177,7 +182,8 @@ func TestEncryptedFiles_StoreNoDownloader(t *testing.T) {
 	var traces [][]byte
 	var clients []httpClient
 	for _, user := range []string{"canary-uploader", "canary-downloader"} {
-		client, number := s.clientFor(t, user), entity.UserNumber(s.Tenants.All()[0].Number, user)
+		client := s.clientFor(t, user)
+		number := entity.UserNumber(s.Tenants.All()[0].Number, user)
 		client.call("Vault.List", `{}`) // The first call registers the device.
 		clients = append(clients, client)
 		traces = append(traces[:0], []byte(user), binary.BigEndian.AppendUint64(nil, number), binary.LittleEndian.AppendUint64(nil, number), binary.AppendUvarint(nil, number))
@@ -185,13 +191,17 @@ func TestEncryptedFiles_StoreNoDownloader(t *testing.T) {
 	before := s.allRows(t)
 
 	uploader, downloader := clients[0], clients[1]
-	kept, deleted := uploader.uploadEncrypted("kept"), uploader.uploadEncrypted("deleted")
+	kept := uploader.uploadEncrypted("kept")
+	deleted := uploader.uploadEncrypted("deleted")
 	uploader.patchEncrypted(uploader.beginEncrypted(9), 0, []byte("half")).Want(t, 204, "")
 	downloader.wantFile(kept.downloadPath(), []byte("kept"))
 	downloader.call("EncryptedFiles.Delete", `{"id":%q,"delete_token":%q}`, deleted.id, deleted.token)
 
 	written := s.allRows(t)
-	maps.DeleteFunc(written, func(key, value string) bool { old, ok := before[key]; return ok && old == value })
+	maps.DeleteFunc(written, func(key, value string) bool {
+		old, ok := before[key]
+		return ok && old == value
+	})
 	found := false
 	for key, value := range written {
 		row := []byte(key + value)

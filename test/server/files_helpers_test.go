@@ -51,7 +51,8 @@ func readStoredFile(t testing.TB, path string) ([]byte, error) {
 	if err != nil || !ok {
 		return stored, err
 	}
-	o, size := server.StoredObject(known.(feature.Object)), int64(len(stored))
+	o := server.StoredObject(known.(feature.Object))
+	size := int64(len(stored))
 	if isUpload {
 		path = filepath.Join(t.TempDir(), name) // OpenDraft truncates.
 		must(t, os.WriteFile(path, stored, 0o600))

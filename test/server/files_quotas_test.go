@@ -163,7 +163,8 @@ func TestFileQuota_FollowsTheDisk(t *testing.T) {
 		t.Skip("storage.min_free_bytes cannot leave the right room on this disk")
 	}
 	s := startServer(t, dir, fmt.Sprint("storage.min_free_bytes=", (free-room)/2))
-	eve, size := s.clientFor(t, "eve"), 2<<30
+	eve := s.clientFor(t, "eve")
+	size := 2 << 30
 	eve.request("POST", "/v1/uploads", nil, "Upload-Length", fmt.Sprint(size)).Want(t, 413, "file_share_exceeded")
 	eve.post("EncryptedFiles.Begin", `{"bytes":%d}`, size).Want(t, 413, "file_share_exceeded")
 	ref := eve.call("Files.Begin", `{"bytes":%d}`, size).Field("ref")

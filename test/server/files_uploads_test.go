@@ -95,7 +95,8 @@ func (s *testServer) awaitFileCount(t *testing.T, n int) {
 
 func TestUploads_Resume(t *testing.T) {
 	t.Parallel()
-	dir, file := t.TempDir(), randomBytes(1<<20)
+	dir := t.TempDir()
+	file := randomBytes(1 << 20)
 	s := startServer(t, dir)
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
@@ -115,14 +116,16 @@ func TestUploads_Resume(t *testing.T) {
 	appendToFile(t, filesIn(s.Config.FilesDir())[0], randomBytes(900<<10))
 	s = startServer(t, dir)
 	ann = s.clientFor(t, "ann")
-	if offset = ann.offset(ref); offset != 500<<10 {
+	offset = ann.offset(ref)
+	if offset != 500<<10 {
 		t.Fatalf("after a restart the offset is %d, want %d", offset, 500<<10)
 	}
 	ann.request("GET", "/v1/files/"+ref, nil).Want(t, 409, "not finished uploading")
 	s.clientFor(t, "bob").patch(ref, offset, file[offset:offset+9]).Want(t, 404, "the file does not exist")
 	ann.patch(ref, offset, file[offset:]).Want(t, 204, "")
 	ann.wantFile("/v1/files/"+ref, file)
-	if offset = ann.offset(ref); offset != len(file) {
+	offset = ann.offset(ref)
+	if offset != len(file) {
 		t.Errorf("at the end the offset is %d, want %d", offset, len(file))
 	}
 	s.awaitFileCount(t, 1)
@@ -131,7 +134,8 @@ func TestUploads_Resume(t *testing.T) {
 func TestUploads_TimeOutWhenStalledAndResume(t *testing.T) {
 	t.Parallel()
 	withGrowingTimeout(t, func(timeout time.Duration) error {
-		cfg, file := servertest.Config(t, t.TempDir()), randomBytes(100)
+		cfg := servertest.Config(t, t.TempDir())
+		file := randomBytes(100)
 		cfg.Files.UploadStallTimeout = timeout
 		s, err := startWithConfig(t, cfg)
 		must(t, err)
@@ -156,7 +160,8 @@ func TestUploads_TimeOutWhenStalledAndResume(t *testing.T) {
 
 func TestUploads_RestartIfBytesAreLost(t *testing.T) {
 	t.Parallel()
-	s, file := startServer(t, t.TempDir()), randomBytes(100)
+	s := startServer(t, t.TempDir())
+	file := randomBytes(100)
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
 	ann.patch(ref, 0, file[:50]).Want(t, 204, "")
@@ -169,7 +174,8 @@ func TestUploads_RestartIfBytesAreLost(t *testing.T) {
 
 func TestUploads_RepeatedPostResumes(t *testing.T) {
 	t.Parallel()
-	ann, file := startServer(t, t.TempDir()).clientFor(t, "ann"), randomBytes(100)
+	ann := startServer(t, t.TempDir()).clientFor(t, "ann")
+	file := randomBytes(100)
 	fields := []string{"Idempotency-Key", "1", "Upload-Length", "100"}
 	ref := ann.request("POST", "/v1/uploads", file[:40], fields...).Want(t, 201, "").Field("ref")
 	for range 2 {
@@ -183,9 +189,11 @@ func TestUploads_RepeatedPostResumes(t *testing.T) {
 
 func TestUploads_RejectWrongChecksum(t *testing.T) {
 	t.Parallel()
-	s, file := startServer(t, t.TempDir()), randomBytes(100)
+	s := startServer(t, t.TempDir())
+	file := randomBytes(100)
 	ann := s.clientFor(t, "ann")
-	ref, sum := ann.beginUpload(len(file)), sha256.Sum256(file)
+	ref := ann.beginUpload(len(file))
+	sum := sha256.Sum256(file)
 	checksum := []string{"Upload-Checksum", "sha256 " + base64.StdEncoding.EncodeToString(sum[:])}
 	ann.patch(ref, 0, randomBytes(100), checksum...).Want(t, 460, "checksum")
 	ann.patch(ref, 0, randomBytes(101)).Want(t, 413, "declared size of 100 bytes")
@@ -339,7 +347,9 @@ func TestUploads_ReserveDiskForMessages(t *testing.T) {
 
 func TestFileStore_RefusesFilesLeftInOldLocation(t *testing.T) {
 	t.Parallel()
-	dir, elsewhere, secret := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "secret")
+	dir := t.TempDir()
+	elsewhere := t.TempDir()
+	secret := filepath.Join(t.TempDir(), "secret")
 	s := startServer(t, dir)
 	ref := s.clientFor(t, "ann").upload([]byte("hers"), "")
 	s.Close(t)
@@ -366,7 +376,9 @@ func TestFileStore_ReportsMissingBucket(t *testing.T) {
 
 func TestFileStore_SurvivesS3Outage(t *testing.T) {
 	t.Parallel()
-	s3, dir, file := objectstest.NewServer(t), t.TempDir(), randomBytes(1<<20)
+	s3 := objectstest.NewServer(t)
+	dir := t.TempDir()
+	file := randomBytes(1 << 20)
 	c := s3.Config
 	settings := []string{"files.s3.url=" + c.URL, "files.s3.bucket=" + c.Bucket, "files.s3.access_key=" + c.AccessKey, "files.s3.secret_key_file=" + c.SecretKeyFile}
 	s := startServer(t, dir, settings...)
@@ -378,7 +390,8 @@ func TestFileStore_SurvivesS3Outage(t *testing.T) {
 	ann.patch(ref, 0, file).Want(t, 503, "try again later")
 	ann.request("GET", "/v1/files/"+old, nil).Want(t, 503, "try again later")
 	s.SendText(t, "ann", s.OpenDirect(t), "Messages go on.")
-	if s.wantFileProblem(t, "store_down"); s.Files.Warning() == nil {
+	s.wantFileProblem(t, "store_down")
+	if s.Files.Warning() == nil {
 		t.Error("/readyz has no warning")
 	}
 	ann.call("Files.Delete", `{"ref":%q}`, old)

@@ -96,7 +96,8 @@ func TestGateway_CanCallOnlyAsUser(t *testing.T) {
 		{"Users.Create", entity.KeyCaller(tenant, "key", "")}, {"Dialogs.List", entity.KeyCaller(tenant, "key", "ann")},
 		{"Dialogs.List", entity.UserCaller(tenant, "ann", "")}, {"Dialogs.List", entity.UserCaller(0, "ann", "phone")},
 	} {
-		m, result := a.Host.Registry.ByName(test.method), make(chan entity.Result, 1)
+		m := a.Host.Registry.ByName(test.method)
+		result := make(chan entity.Result, 1)
 		g.Cluster.Submit(&entity.Call{Method: m, To: test.caller.Ref(), Caller: test.caller, Req: m.New()}, func(r entity.Result) { result <- r })
 		if got := servertest.Receive(t, result).Err; got == nil || got.Reason != "not_for_gateways" {
 			t.Errorf("%s as %+v: %v, want not_for_gateways", test.method, test.caller, got)
@@ -108,7 +109,8 @@ func TestGateway_CanCallOnlyAsUser(t *testing.T) {
 func TestGateway_ChecksTokensWithoutTheirSecret(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a")
-	key, invitation := a.clientSecret(t, "create acme --profile bench"), a.inviteGateways(t)
+	key := a.clientSecret(t, "create acme --profile bench")
+	invitation := a.inviteGateways(t)
 	g := a.startGateway(t, "g", invitation, "max_unauthenticated=1")
 	a.Post(t, "Users.Create", `{"user_id":"bob"}`, bearer(key)...).Want(t, 200, "")
 	token := a.Post(t, "Users.Token", `{"user_id":"bob","device_id":"phone"}`, bearer(key)...).Want(t, 200, "").Field("access_token")
@@ -178,7 +180,8 @@ func TestGateway_RevokedInvitationDisconnectsIt(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a")
 	old, replacement := a.inviteGateways(t), a.inviteGateways(t)
-	revoked, kept := a.startGateway(t, "old", old), a.startGateway(t, "new", replacement)
+	revoked := a.startGateway(t, "old", old)
+	kept := a.startGateway(t, "new", replacement)
 	var status bytes.Buffer
 	servertest.Eventually(t, "both gateways are listed", func() bool { return revoked.feed(a) != "" && kept.feed(a) != "" })
 	_ = (&cli.ClusterStatusCmd{ClusterFlags: a.clusterFlags()}).Execute(&status) // One node cannot tolerate a failure.
@@ -194,7 +197,8 @@ func TestGateway_RevokedInvitationDisconnectsIt(t *testing.T) {
 
 func TestGateway_InvitationsAreNotInterchangeable(t *testing.T) {
 	t.Parallel()
-	a, log := startNode(t, t.TempDir(), "a"), slog.New(slog.DiscardHandler)
+	a := startNode(t, t.TempDir(), "a")
+	log := slog.New(slog.DiscardHandler)
 	_, err := tryStartNode(t, t.TempDir(), "b", "cluster.join="+a.inviteGateways(t).Join)
 	servertest.WantError(t, "a node with a gateway's invitation", err, "kith gateway")
 	_, err = server.NewGateway(servertest.Config(t, t.TempDir(), a.invite(t)...), log)

@@ -53,11 +53,14 @@ func TestGateway_NodeRestartsDisconnectNobody(t *testing.T) {
 	t.Parallel()
 	a, b, c := startCluster(t)
 	invitation := a.inviteGateways(t)
-	g1, g2 := a.startGateway(t, "g1", invitation), a.startGateway(t, "g2", invitation)
+	g1 := a.startGateway(t, "g1", invitation)
+	g2 := a.startGateway(t, "g2", invitation)
 	id := a.OpenDirect(t)
 	number, _ := id.Int64() // It is a number.
-	ann, bob := g1.connect(t, "ann", "phone"), g2.connect(t, "bob", "phone")
-	stopSending, stopReading := ann.sendNumbered(t, id), bob.readRepeatedly(t, uint64(number))
+	ann := g1.connect(t, "ann", "phone")
+	bob := g2.connect(t, "bob", "phone")
+	stopSending := ann.sendNumbered(t, id)
+	stopReading := bob.readRepeatedly(t, uint64(number))
 	nodes := []*testServer{a, b, c}
 	for i := range nodes { // This stops the leader, and every feed, at least once.
 		nodes[i].Close(t)
@@ -100,7 +103,8 @@ func TestGateway_RejectsClientsWithoutCluster(t *testing.T) {
 	a := startNode(t, t.TempDir(), "a")
 	g := a.startGateway(t, "g", a.inviteGateways(t))
 	id := a.OpenDirect(t)
-	bob, web := g.connect(t, "bob", "phone"), g.clientFor(t, "bob")
+	bob := g.connect(t, "bob", "phone")
+	web := g.clientFor(t, "bob")
 	a.Close(t)
 	if code := servertest.Receive(t, bob.ended); code != uint32(session.NoLeader.Code) {
 		t.Errorf("the connection ended with %d, want %d", code, session.NoLeader.Code)

@@ -33,7 +33,8 @@ func TestGateway_ServesEveryFeature(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a", "tenants.demo.policy.large_above=2", "tenants.demo.policy.small_below=1")
 	invitation := a.inviteGateways(t)
-	g1, g2 := a.startGateway(t, "g1", invitation), a.startGateway(t, "g2", invitation, "trusted_proxies=127.0.0.1")
+	g1 := a.startGateway(t, "g1", invitation)
+	g2 := a.startGateway(t, "g2", invitation, "trusted_proxies=127.0.0.1")
 	id := a.OpenDirect(t)
 	for name, try := range map[string]func(*testing.T){
 		"typing":            func(t *testing.T) { checkTypingAcrossGateways(t, g1, g2, id) },
@@ -61,7 +62,8 @@ func TestGateway_ServesEveryFeature(t *testing.T) {
 }
 
 func checkTypingAcrossGateways(t *testing.T, g1, g2 *testGateway, in json.Number) {
-	ann, bob := g1.connect(t, "ann", "tablet"), g2.connect(t, "bob", "tablet")
+	ann := g1.connect(t, "ann", "tablet")
+	bob := g2.connect(t, "bob", "tablet")
 	_, err := ann.CallJSON(t.Context(), "Typing.Type", []byte(`{"conversation_id":`+in.String()+`,"activity":"RECORDING"}`))
 	must(t, err)
 	if got := nextEvent[pb.Typed](t, g1.node, bob.signals); got.Activity != pb.Activity_RECORDING {
@@ -110,7 +112,9 @@ func checkCardsAcrossGateways(t *testing.T, g1, g2 *testGateway) {
 
 func checkRoomAcrossGateways(t *testing.T, g1, g2 *testGateway) {
 	room := g1.clientFor(t, "ann").call("Rooms.Create", `{"request_id":"hall","name":"Hall"}`).Field("conversation_id")
-	dan, eve, joe := g1.connect(t, "dan", "phone"), g2.connect(t, "eve", "phone"), g1.node.connect(t, "joe", "phone")
+	dan := g1.connect(t, "dan", "phone")
+	eve := g2.connect(t, "eve", "phone")
+	joe := g1.node.connect(t, "joe", "phone")
 	for _, device := range []*tcpDevice{dan, eve, joe} {
 		must(t, device.Subscribe(t.Context(), "c:"+room))
 	}

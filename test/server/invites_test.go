@@ -11,7 +11,8 @@ import (
 func TestInvitePreviews_ShowOnlyWorkingLinks(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	ann, visitor := s.clientFor(t, "ann"), s.anonymousClient(t)
+	ann := s.clientFor(t, "ann")
+	visitor := s.anonymousClient(t)
 	preview := func(request string, status int, part string) servertest.Response {
 		t.Helper()
 		return visitor.tryCall("InvitePreviews.Get", "%s", request).Want(t, status, part)

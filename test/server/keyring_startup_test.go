@@ -27,7 +27,8 @@ func TestKeyring_StartWaitsForHolders(t *testing.T) {
 	free, err := net.Listen("tcp", servertest.UniqueAddr())
 	must(t, err)
 	must(t, free.Close())
-	keys, set := t.TempDir(), []string{"encryption.threshold=2"}
+	keys := t.TempDir()
+	set := []string{"encryption.threshold=2"}
 	for _, name := range []string{"nl", "ch", "safe"} {
 		must(t, keyring.MakeKeyFile(filepath.Join(keys, name)))
 		set = append(set, "encryption.holders."+name+".file="+filepath.Join(keys, name))
@@ -48,7 +49,8 @@ func TestKeyring_StartWaitsForHolders(t *testing.T) {
 	}
 
 	cfg.Listen.Internal = free.Addr().String()
-	log, done := new(bytes.Buffer), make(chan error, 1)
+	log := new(bytes.Buffer)
+	done := make(chan error, 1)
 	go func() { done <- server.AwaitKeyring(t.Context(), &cfg, slog.New(slog.NewTextHandler(log, nil))) }()
 	var resp *http.Response
 	servertest.Eventually(t, "/readyz answers", func() bool {
@@ -75,7 +77,8 @@ func TestKeyring_RunningServerSignsTokensWithoutHolders(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	must(t, os.Remove(s.Config.DefaultKeyFile()))
-	if s.Reload(); s.ReloadFailed.Load() {
+	s.Reload()
+	if s.ReloadFailed.Load() {
 		t.Error("a reload needs the key holder")
 	}
 	var out bytes.Buffer
@@ -102,9 +105,11 @@ func TestKeyring_StartEncryptsPlainSigningKey(t *testing.T) {
 func TestKeyring_PlainClusterReplacesNodesOneByOne(t *testing.T) {
 	t.Parallel()
 	a, b, c := startCluster(t, "encryption.enabled=false")
-	id, token := a.OpenDirect(t), a.DeviceToken(t, "ann", "phone", 0)
+	id := a.OpenDirect(t)
+	token := a.DeviceToken(t, "ann", "phone", 0)
 	seq := a.SendText(t, "ann", id, "hello")
-	nodes, seen := []*testServer{a, b, c}, map[string]bool{}
+	nodes := []*testServer{a, b, c}
+	seen := map[string]bool{}
 	for i, old := range nodes {
 		sender := nodes[(i+2)%3] // It is encrypted, except in the first round.
 		sender.makeLeader(t)

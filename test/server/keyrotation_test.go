@@ -20,7 +20,8 @@ import (
 func (s *testServer) startRotation(t *testing.T) (wait func() httpapi.DataKey) {
 	t.Helper()
 	var out bytes.Buffer
-	old, done := s.DB.Keys().Active().ID, make(chan error, 1)
+	old := s.DB.Keys().Active().ID
+	done := make(chan error, 1)
 	rotate := &cli.EncryptionRotateCmd{EncryptionFlags: cli.EncryptionFlags{AdminFlags: s.adminFlags(), JSON: true}}
 	go func() { done <- rotate.Execute(&out) }()
 	servertest.Eventually(t, "the rotation starts", func() bool { return s.DB.Keys().Active().ID != old || len(done) > 0 })
@@ -50,7 +51,8 @@ func TestKeyRotation_CoversClusterNodesUnderWrites(t *testing.T) {
 	sent := stop()
 	a.Close(t)
 	b.Close(t)
-	a, b = a.restart(t), b.restart(t)
+	a = a.restart(t)
+	b = b.restart(t)
 	awaitHealthy(t, a, b, c)
 	a.wantEqualStores(t, 3)
 	a.awaitIndexed(t)
@@ -65,7 +67,8 @@ func TestKeyRotation_KeepsBackupsReadable(t *testing.T) {
 	s := startServer(t, t.TempDir(), "search=false")
 	s.SendText(t, "ann", s.OpenDirect(t), "hello")
 	first, _ := s.backUp(t, "before")
-	backups, wait := []string{first}, s.startRotation(t)
+	backups := []string{first}
+	wait := s.startRotation(t)
 	servertest.Eventually(t, "three more backups exist", func() bool {
 		dir, _, err := server.Operator{Node: s.Node}.Backup(fmt.Sprint("during-", len(backups)))
 		if err == nil {

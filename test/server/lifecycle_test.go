@@ -31,7 +31,8 @@ func TestLifecycle_NodeBehindAtStartCanStop(t *testing.T) {
 
 func TestLifecycle_IgnoresSIGPIPE(t *testing.T) {
 	t.Parallel()
-	if startServer(t, t.TempDir()); !signal.Ignored(syscall.SIGPIPE) {
+	startServer(t, t.TempDir())
+	if !signal.Ignored(syscall.SIGPIPE) {
 		t.Error("SIGPIPE ends the server")
 	}
 }

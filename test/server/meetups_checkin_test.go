@@ -22,7 +22,8 @@ func TestMeetups_CheckInCodeIsNotReusedAfterRestore(t *testing.T) {
 	in := func(d time.Duration) string { return time.Now().UTC().Add(d).Format("2006-01-02T15:04") }
 	s.MustCall(t, "ann", "Meetups.Create", fmt.Sprintf(`{"conversation_id":%s,"title":"Trip","zone":"UTC","starts":%q,"ends":%q}`, tribe.ID, in(time.Hour/2), in(time.Hour)), &made)
 	backup, _ := s.backUp(t, "before")
-	data, meetup := s.newDataDirWithKeys(t), fmt.Sprintf(`"conversation_id":%s,"seq":%d`, tribe.ID, made.Seq)
+	data := s.newDataDirWithKeys(t)
+	meetup := fmt.Sprintf(`"conversation_id":%s,"seq":%d`, tribe.ID, made.Seq)
 	must(t, restore(backup, data))
 	codeOf := func(s *testServer, user string) string {
 		s.MustCall(t, user, "Meetups.Answer", `{`+meetup+`,"state":"GOING"}`, new(json.RawMessage))

@@ -29,7 +29,8 @@ func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
 	must(t, err)
 	metrics, err := io.ReadAll(resp.Body)
 	must(t, errors.Join(err, resp.Body.Close()))
-	selector, equal := regexp.MustCompile(`\b((?:kith|go|process)_\w+)(\{.*?\})?`), regexp.MustCompile(`\w+="[^"]*"`)
+	selector := regexp.MustCompile(`\b((?:kith|go|process)_\w+)(\{.*?\})?`)
+	equal := regexp.MustCompile(`\w+="[^"]*"`)
 	for _, name := range []string{"grafana.json", "alerts.yml"} {
 		text, err := os.ReadFile("../../internal/monitor/" + name)
 		must(t, err)

@@ -26,10 +26,14 @@ func TestNearby_HidingLeavesNoResidue(t *testing.T) {
 	}
 	t.Parallel()
 	at := func(lat, lng float64) geo.Area { return geo.At(geo.Point{Lat: lat, Lng: lng}, geo.Finest) }
-	first, second, third, bobs := at(48.861, 2.336), at(41.39, 2.17), at(52.52, 13.4), at(51.51, -0.12)
+	first := at(48.861, 2.336)
+	second := at(41.39, 2.17)
+	third := at(52.52, 13.4)
+	bobs := at(51.51, -0.12)
 	hers := slices.Concat(areaEncodings(first), areaEncodings(second), areaEncodings(third))
 	for _, restarts := range []bool{false, true} {
-		s, ignored := startServer(t, t.TempDir()), new(json.RawMessage)
+		s := startServer(t, t.TempDir())
+		ignored := new(json.RawMessage)
 		for _, user := range []string{"ann", "bob"} {
 			s.MustCall(t, user, "Consents.Give", `{"purpose": "nearby", "version": 1}`, ignored)
 		}

@@ -74,7 +74,8 @@ func TestPayments_UnreliableEvents(t *testing.T) {
 	expired := sh.provider.TakeEvents()[0]
 	expired.Object["metadata"] = map[string]string{"kith_reference": order}
 	falsified := expired
-	falsified.Type, falsified.Object["amount_total"] = "checkout.session.completed", 1
+	falsified.Type = "checkout.session.completed"
+	falsified.Object["amount_total"] = 1
 	must(t, falsified.Send())
 	sh.wantNoUpdate()
 	forged := falsified

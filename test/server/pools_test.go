@@ -41,7 +41,8 @@ var poolsTestedElsewhere = map[string]string{
 func TestPools_OnePartyCannotStarveAnother(t *testing.T) {
 	t.Parallel()
 	fx := newPoolFixture(t)
-	uses, demo := fx.uses(), fx.Tenants.Named("demo").Number
+	uses := fx.uses()
+	demo := fx.Tenants.Named("demo").Number
 	apps := fx.createApps("mallory", 5)
 	for _, pool := range fx.Tenants.Limiter().Pools() {
 		name := pool.Stats().Name
@@ -160,7 +161,8 @@ func newPoolFixture(t *testing.T) *poolFixture {
 func (fx *poolFixture) createApps(developer string, n int) (numbers []entity.Tenant) {
 	var apps []server.StoredTenant
 	for i := range n {
-		name, number := fmt.Sprint(developer, i), entity.Tenant(1000+i)
+		name := fmt.Sprint(developer, i)
+		number := entity.Tenant(1000 + i)
 		settings, _, err := config.StoredTenant(name, map[string]string{"profile": "standard"}, nil)
 		must(fx.t, err)
 		key := ed25519.NewKeyFromSeed(randomBytes(ed25519.SeedSize))

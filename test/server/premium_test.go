@@ -61,7 +61,8 @@ func TestPremium_FollowsTheSubscription(t *testing.T) {
 	purchase := events[slices.IndexFunc(events, func(e fake.Event) bool { return e.Type == "checkout.session.completed" })]
 	provider.Renew(fmt.Sprint(purchase.Object["subscription"]), false)
 	forged := purchase
-	if forged.Secret = "whsec_other"; forged.Send() == nil {
+	forged.Secret = "whsec_other"
+	if forged.Send() == nil {
 		t.Error("a forged event was accepted")
 	}
 	want("RENEWING", true)
@@ -108,7 +109,8 @@ func TestPremium_OnePurchaseStopsAdsOnThreeNodes(t *testing.T) {
 	t.Parallel()
 	provider, settings := startPremiumProvider(t)
 	a, b, c := startCluster(t, append(settings, sponsoredSettings...)...)
-	ann, channel := b.clientFor(t, "ann"), b.createSponsoredChannel(t)
+	ann := b.clientFor(t, "ann")
+	channel := b.createSponsoredChannel(t)
 	ann.call("Sponsored.Get", `{"conversation_id":%s}`, channel).Want(t, 200, "Sale")
 
 	// All three nodes create a checkout before any of them can store one.
@@ -126,7 +128,8 @@ func TestPremium_OnePurchaseStopsAdsOnThreeNodes(t *testing.T) {
 		requests.Go(func() { urls[i] = node.clientFor(t, "ann").premiumCheckout() })
 	}
 	requests.Wait()
-	if urls = slices.Compact(urls); len(urls) != 1 {
+	urls = slices.Compact(urls)
+	if len(urls) != 1 {
 		t.Fatalf("checkout pages = %q, want one", urls)
 	}
 	c.makeLeader(t)

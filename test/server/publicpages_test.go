@@ -47,9 +47,12 @@ func structuredData(t *testing.T, a servertest.Response) (things []map[string]an
 func TestPublicPages_ShowOnlyPublicContent(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	owner, web := s.clientFor(t, "ann-4471"), s.anonymousClient(t)
+	owner := s.clientFor(t, "ann-4471")
+	web := s.anonymousClient(t)
 	owner.call("Profiles.Change", `{"first_name":"Ann","last_name":"Orlova"}`)
-	cover, photo, inner := owner.upload(jpegWithMetadata(t, "a"), ""), owner.upload(jpegWithMetadata(t, "b"), ""), owner.upload(jpegWithMetadata(t, "c"), "")
+	cover := owner.upload(jpegWithMetadata(t, "a"), "")
+	photo := owner.upload(jpegWithMetadata(t, "b"), "")
+	inner := owner.upload(jpegWithMetadata(t, "c"), "")
 	w := owner.createTribe("Paddlers", fmt.Sprintf(`,"description":"We paddle.","cover":%q`, cover))
 	public := w.post("PUBLIC", fmt.Sprintf(`{"image":{"media":{"ref":%q},"caption":"The caves are open"}}`, photo))
 	private := w.post("MEMBERS", fmt.Sprintf(`{"image":{"media":{"ref":%q},"caption":"The key is under the mat"}}`, inner))
@@ -82,7 +85,8 @@ func TestPublicPages_ShowOnlyPublicContent(t *testing.T) {
 func TestPublicPages_PrivateLooksLikeMissing(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	ann, web := s.clientFor(t, "ann"), s.anonymousClient(t)
+	ann := s.clientFor(t, "ann")
+	web := s.anonymousClient(t)
 	cover := ann.upload(jpegWithMetadata(t, ""), "")
 	paths := []string{"/t//", "/t/0", "/t/1/2/3", "/t/x", "/t/99999999999999999999", "/t/" + s.createGroup(t)}
 	for name, ends := range map[string][2]string{
@@ -100,7 +104,8 @@ func TestPublicPages_PrivateLooksLikeMissing(t *testing.T) {
 	missing.Header.Del("Date")
 	for _, path := range paths {
 		got := web.request("GET", path, nil)
-		if got.Header.Del("Date"); got.StatusCode != 404 || got.Text != missing.Text || fmt.Sprint(got.Header) != fmt.Sprint(missing.Header) {
+		got.Header.Del("Date")
+		if got.StatusCode != 404 || got.Text != missing.Text || fmt.Sprint(got.Header) != fmt.Sprint(missing.Header) {
 			t.Errorf("%s is %d %v, want the same as a tribe that does not exist: %v", path, got.StatusCode, got.Header, missing.Header)
 		}
 	}
@@ -130,7 +135,8 @@ func TestPublicPages_EscapeUserText(t *testing.T) {
 func TestPublicPages_MeetupOmitsAddressAndAttendees(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	w, bob := s.clientFor(t, "ann").createTribe("Paddlers", ""), s.clientFor(t, "bob")
+	w := s.clientFor(t, "ann").createTribe("Paddlers", "")
+	bob := s.clientFor(t, "bob")
 	day := time.Now().AddDate(0, 0, 9).Format(time.DateOnly)
 	announce := func(title, readers string) string {
 		return w.call("Meetups.Create", `{"conversation_id":%s,"title":%q,"starts":"%sT07:30","ends":"%[3]sT11:00","zone":"Asia/Hong_Kong",
@@ -151,7 +157,8 @@ func TestPublicPages_MeetupOmitsAddressAndAttendees(t *testing.T) {
 func TestPublicPages_PaginateAndRateLimit(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	w, web := s.clientFor(t, "ann").createTribe("Paddlers", ""), s.anonymousClient(t)
+	w := s.clientFor(t, "ann").createTribe("Paddlers", "")
+	web := s.anonymousClient(t)
 	for i := range 25 {
 		w.postText("PUBLIC", fmt.Sprint("post number ", i))
 	}
@@ -159,7 +166,8 @@ func TestPublicPages_PaginateAndRateLimit(t *testing.T) {
 	posts, pages := 0, 0
 	for next := []string{"", w.path}; next != nil && pages < 9; pages++ {
 		page := web.request("GET", next[1], nil).Want(t, 200, "")
-		posts, next = posts+strings.Count(page.Text, "post number"), regexp.MustCompile(`rel="next" href="([^"]+)"`).FindStringSubmatch(page.Text)
+		posts = posts + strings.Count(page.Text, "post number")
+		next = regexp.MustCompile(`rel="next" href="([^"]+)"`).FindStringSubmatch(page.Text)
 	}
 	if posts != 25 || pages != 3 {
 		t.Errorf("%d pages have %d posts, want 3 and 25", pages, posts)
@@ -176,7 +184,8 @@ func TestPublicPages_PaginateAndRateLimit(t *testing.T) {
 func TestPublicPages_SitemapListsOnlyPublicTribes(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	web, ann := s.anonymousClient(t), s.clientFor(t, "ann")
+	web := s.anonymousClient(t)
+	ann := s.clientFor(t, "ann")
 	web.request("GET", "/t/", nil).Want(t, 200, "No public tribes yet.")
 	others := []string{ann.call("Channels.Create", `{"request_id":"c","name":"News","public":true}`).Field("conversation_id")}
 	for name, ends := range map[string][2]string{
@@ -192,13 +201,16 @@ func TestPublicPages_SitemapListsOnlyPublicTribes(t *testing.T) {
 	}
 	s.AwaitSettled()
 	web.request("GET", "/robots.txt", nil).Want(t, 200, "Allow: /sitemap.xml\n").Want(t, 200, "Sitemap: "+s.HTTPURL()+"/sitemap.xml\n")
-	sitemap, listed := web.request("GET", "/sitemap.xml", nil).WantNot(t, others...), ""
+	sitemap := web.request("GET", "/sitemap.xml", nil).WantNot(t, others...)
+	listed := ""
 	for next := []string{"", "/t/"}; next != nil; {
 		page := web.request("GET", next[1], nil).Want(t, 200, "Public tribes").WantNot(t, others...).WantNot(t, "<b>bold", "noindex")
-		listed, next = listed+page.Text, regexp.MustCompile(`rel="next" href="([^"]+)"`).FindStringSubmatch(page.Text)
+		listed = listed + page.Text
+		next = regexp.MustCompile(`rel="next" href="([^"]+)"`).FindStringSubmatch(page.Text)
 	}
 	for _, w := range public {
-		if sitemap.Want(t, 200, "<loc>"+s.HTTPURL()+w.path+"</loc>"); strings.Count(listed, `href="`+w.path+`"`) != 1 {
+		sitemap.Want(t, 200, "<loc>"+s.HTTPURL()+w.path+"</loc>")
+		if strings.Count(listed, `href="`+w.path+`"`) != 1 {
 			t.Errorf("the list does not have %s once", w.path)
 		}
 	}
@@ -214,11 +226,15 @@ func TestPublicPages_ArePerTenantAndOptional(t *testing.T) {
 		must(t, err)
 		return httpClient{t, s.HTTPURL(), bearer(text)}.createTribe("Of "+tenant, "")
 	}
-	demo, club, shy, web := found("demo"), found("club"), found("shy"), s.anonymousClient(t)
+	demo := found("demo")
+	club := found("club")
+	shy := found("shy")
+	web := s.anonymousClient(t)
 	at := func(host, path string) int {
 		req, err := http.NewRequest("GET", s.HTTPURL()+path, nil)
 		must(t, err)
-		req.Host, req.Close = host, true
+		req.Host = host
+		req.Close = true
 		resp, err := servertest.HTTPClient.Do(req)
 		must(t, err)
 		must(t, resp.Body.Close())
@@ -238,7 +254,8 @@ func TestPublicPages_OmitCommentImages(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	w := s.clientFor(t, "ann").createTribe("Paddlers", "")
-	thread, photo := w.call("Comments.Open", `{"conversation_id":%s,"seq":%s}`, w.id, w.postText("PUBLIC", "hello")).Field("conversation_id"), w.upload(jpegWithMetadata(t, ""), "")
+	thread := w.call("Comments.Open", `{"conversation_id":%s,"seq":%s}`, w.id, w.postText("PUBLIC", "hello")).Field("conversation_id")
+	photo := w.upload(jpegWithMetadata(t, ""), "")
 	seq := w.call("Messages.Send", `{"conversation_id":%s,"content":{"image":{"media":{"ref":%q}}}}`, thread, photo).Field("seq")
 	s.anonymousClient(t).request("GET", "/t/"+thread+"/"+seq+"/"+photo, nil).Want(t, 404, "")
 }
@@ -249,7 +266,8 @@ func TestPublicPages_OmitLargeImageWithoutThumbnail(t *testing.T) {
 	}
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	pixels, file := image.NewNRGBA(image.Rect(0, 0, 1400, 1400)), &bytes.Buffer{}
+	pixels := image.NewNRGBA(image.Rect(0, 0, 1400, 1400))
+	file := &bytes.Buffer{}
 	copy(pixels.Pix, randomBytes(len(pixels.Pix)))
 	must(t, (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(file, pixels))
 	w := s.clientFor(t, "ann").createTribe("Paddlers", "")

@@ -20,7 +20,8 @@ func TestWebPush_GeneratedKeySurvivesRestart(t *testing.T) {
 		w.WriteHeader(http.StatusCreated)
 	}))
 	defer service.Close()
-	dir, settings := t.TempDir(), []string{"tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms"}
+	dir := t.TempDir()
+	settings := []string{"tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms"}
 	s := startServer(t, dir, settings...)
 	var offer struct {
 		Key string `json:"vapid_key"`

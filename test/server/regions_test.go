@@ -69,7 +69,8 @@ func TestRegion_RejectsNodeFromElsewhere(t *testing.T) {
 	t.Parallel()
 	const mismatch = "all nodes must be in the same region"
 	a := startNode(t, t.TempDir(), "a", inRegion("EU")...)
-	join, dir := a.invite(t), t.TempDir()
+	join := a.invite(t)
+	dir := t.TempDir()
 	for _, settings := range [][]string{join, inRegion("US", join...)} {
 		_, err := tryStartNode(t, t.TempDir(), "b", settings...)
 		servertest.WantError(t, "joining", err, mismatch)
@@ -82,7 +83,8 @@ func TestRegion_RejectsNodeFromElsewhere(t *testing.T) {
 func TestRegion_ChecksChangesAtRunTime(t *testing.T) {
 	t.Parallel()
 	const url, label = "https://hooks.example.com", "tenants.demo.processors.webhook."
-	dir, secret := t.TempDir(), "whsec_"+strings.Repeat("c2VjcmV0", 6)
+	dir := t.TempDir()
+	secret := "whsec_" + strings.Repeat("c2VjcmV0", 6)
 	s := startServer(t, dir, inRegion("EU")...)
 	file := servertest.ConfigFile(t, `tenants.demo.webhook = { url = "`+url+`", secret = "`+secret+`" }`)
 	for _, c := range []struct {

@@ -21,7 +21,9 @@ func TestReports_ReportedUserCannotDestroyEvidence(t *testing.T) {
 			t.Parallel()
 			hook := newWebhookEndpoint(t)
 			s := startServer(t, t.TempDir(), hook.settings...)
-			eve, bob, file := s.clientFor(t, "eve"), s.clientFor(t, "bob"), randomBytes(1000)
+			eve := s.clientFor(t, "eve")
+			bob := s.clientFor(t, "bob")
+			file := randomBytes(1000)
 			key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "desk", Scopes: []string{"moderate"}}, ""))}
 			bob.call("Profiles.Change", `{"first_name":"Bob"}`)
 			chat := eve.call(c.method, `{"request_id":"1",%s}`, c.request).Field("conversation_id")

@@ -14,7 +14,8 @@ import (
 func TestSanctions_LimitAppliesOnEveryTransport(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	token, key := s.DeviceToken(t, "eve", "phone", 0), s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	token := s.DeviceToken(t, "eve", "phone", 0)
+	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	var sessions []*client.Client
 	connect := func(url string) {
 		c, err := client.Dial(t.Context(), client.Config{URL: url, Token: token})

@@ -46,7 +46,8 @@ func TestSearch_WrongSymlinkDeletesNoFiles(t *testing.T) {
 func TestSearch_ReportsIncompleteResultsOnCorruption(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	id, words := s.OpenDirect(t), []string{}
+	id := s.OpenDirect(t)
+	words := []string{}
 	for initial := 'a'; initial <= 'z'; initial++ { // Each has a row of its own, which fills a block.
 		var text []string
 		for range 150 {

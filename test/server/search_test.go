@@ -51,10 +51,12 @@ func TestSearch_PurgesDeletedWords(t *testing.T) {
 	for _, erased := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
 		id, seq := s.sendIndexedOnly(t, "kingfisher")
-		if s.Close(t); len(findInFiles(t, filepath.Join(s.Dir, datadir.Index), "kingfisher")) == 0 {
+		s.Close(t)
+		if len(findInFiles(t, filepath.Join(s.Dir, datadir.Index), "kingfisher")) == 0 {
 			t.Fatal("the test does not find the word in the index")
 		}
-		if s = startServer(t, s.Dir); erased {
+		s = startServer(t, s.Dir)
+		if erased {
 			s.erase(t, "ann")
 		} else {
 			s.MustCall(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))

@@ -50,7 +50,8 @@ func TestServerKeys_ModerateScopeCannotErase(t *testing.T) {
 	with := func(scope string) []string {
 		return bearer(s.runKey(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, ""))
 	}
-	users, child := with("users"), `{"user_id":"dan","birth_date":"`+time.Now().AddDate(-5, 0, 0).Format(time.DateOnly)+`","erase":true}`
+	users := with("users")
+	child := `{"user_id":"dan","birth_date":"` + time.Now().AddDate(-5, 0, 0).Format(time.DateOnly) + `","erase":true}`
 	s.Post(t, "Users.Create", `{"user_id":"dan"}`, users...).Want(t, 200, "created")
 	s.Post(t, "Ages.Correct", child, with("moderate")...).Want(t, 403, "users scope")
 	s.Post(t, "Ages.Correct", child, users...).Want(t, 200, "")

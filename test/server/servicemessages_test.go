@@ -21,7 +21,8 @@ func flakySMTP(t *testing.T) (address string, inbox chan string) {
 	serve := func(c *textproto.Conn) {
 		for reply := "220 ready"; c.PrintfLine("%s", reply) == nil; {
 			line, err := c.ReadLine()
-			switch reply = "250 ok"; {
+			reply = "250 ok"
+			switch {
 			case err != nil || line == "QUIT":
 				_ = c.Close() // The client is done.
 			case strings.HasPrefix(line, "RCPT TO:<unknown@"):

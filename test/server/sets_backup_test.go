@@ -31,7 +31,8 @@ func TestSetsBackup_KeepsEachTellOnce(t *testing.T) {
 	a, b := startTwoSets(t)
 	var created atomic.Int64
 	for round := range *backupRounds {
-		s, acknowledged := []*testServer{a, b}[round%2], created.Load()+20
+		s := []*testServer{a, b}[round%2]
+		acknowledged := created.Load() + 20
 		stop := createGroups(t, &created, a, b, a, b)
 		servertest.Eventually(t, "groups are being created", func() bool { return created.Load() >= acknowledged })
 		backup, _ := s.backUp(t, fmt.Sprint("round-", round))
@@ -116,7 +117,8 @@ func TestSetsErasure_LeavesNoResidueEvenAfterRestore(t *testing.T) {
 		return a.Host.Leading().Settled() && b.Host.Leading().Settled() && a.Host.Leading().Settled()
 	})
 	for range 2 { // The first purge may be the split's, which can start before the erasure.
-		onA, onB := a.AgePurge(24*time.Hour), b.AgePurge(24*time.Hour)
+		onA := a.AgePurge(24 * time.Hour)
+		onB := b.AgePurge(24 * time.Hour)
 		servertest.Eventually(t, "both sets have purged", func() bool { return onA() && onB() })
 	}
 	b.Close(t)

@@ -92,7 +92,8 @@ func measurePages(b *testing.B, s *servertest.Server, tribe uint64, name string)
 		b.Run(name+"/"+page.method, func(b *testing.B) {
 			runtime.LockOSThread()
 			defer runtime.UnlockOSThread()
-			before, size := serverCPUTime(b), 0
+			before := serverCPUTime(b)
+			size := 0
 			for b.Loop() {
 				reply, err := s.Host.Await(call)
 				must(b, err)

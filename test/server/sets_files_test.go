@@ -19,12 +19,14 @@ func TestSetsFiles_SurviveCleanupOnOtherSet(t *testing.T) {
 	c := objectstest.S3(t)
 	bucket := []string{"files.s3.url=" + c.URL, "files.s3.bucket=" + c.Bucket, "files.s3.access_key=" + c.AccessKey, "files.s3.secret_key_file=" + c.SecretKeyFile}
 	a, b := startTwoSets(t, bucket...)
-	owner, file := a.userIn(t, 0, "ann"), randomBytes(2000)
+	owner := a.userIn(t, 0, "ann")
+	file := randomBytes(2000)
 	const objects = 12
 	for i := range objects {
 		a.Upload(t, owner, "a", fmt.Sprint("file ", i))
 	}
-	resumed, canceled := b.clientFor(t, owner).beginUpload(len(file)), b.clientFor(t, owner).beginUpload(len(file))
+	resumed := b.clientFor(t, owner).beginUpload(len(file))
+	canceled := b.clientFor(t, owner).beginUpload(len(file))
 	for _, ref := range []string{resumed, canceled} {
 		b.clientFor(t, owner).patch(ref, 0, file[:1000]).Want(t, 204, "")
 	}

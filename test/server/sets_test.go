@@ -26,7 +26,8 @@ func (s *testServer) openDirectIn(t *testing.T, set, annSet, bobSet uint16) (id 
 	t.Helper()
 	tenant, _ := s.Host.Tenant("demo")
 	for i := 0; ; i++ {
-		ann, bob = s.userIn(t, annSet, fmt.Sprintf("ann%d-%d-", set, i)), s.userIn(t, bobSet, fmt.Sprintf("bob%d-%d-", set, i))
+		ann = s.userIn(t, annSet, fmt.Sprintf("ann%d-%d-", set, i))
+		bob = s.userIn(t, bobSet, fmt.Sprintf("bob%d-%d-", set, i))
 		if number := entity.Secret(s.DB.Secret()).DirectNumber(tenant, ann, bob); entity.Conversation(tenant, number).Shard() == set {
 			s.MustCall(t, ann, "Directs.Open", `{"user_id":"`+bob+`"}`, &struct{}{})
 			s.MustCall(t, bob, "Directs.Open", `{"user_id":"`+ann+`"}`, &struct{}{})
@@ -52,7 +53,8 @@ func (s *testServer) wantOnlyOwnRows(t *testing.T) {
 func TestSplit_GrowsToFourSetsUnderLoad(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a")
-	g, b := a.startGateway(t, "g", a.inviteGateways(t)), a.addLearner(t, "b")
+	g := a.startGateway(t, "g", a.inviteGateways(t))
+	b := a.addLearner(t, "b")
 	connect := []func(*testing.T, string, string) *tcpDevice{g.connect, b.connect, a.connect, g.connect, b.connect}
 	var receivers []*tcpDevice
 	var stops []func() int
@@ -139,7 +141,10 @@ func TestSets_OthersContinueWhileOneIsDown(t *testing.T) {
 	g := a.startGateway(t, "g", a.inviteGateways(t))
 	id, ann, bob := a.openDirectIn(t, 0, 0, 0)
 	remoteID, cat, dan := a.openDirectIn(t, 32, 32, 0)
-	annPhone, bobPhone, catPhone, danPhone := g.connect(t, ann, "phone"), a.connect(t, bob, "phone"), g.connect(t, cat, "phone"), g.connect(t, dan, "phone")
+	annPhone := g.connect(t, ann, "phone")
+	bobPhone := a.connect(t, bob, "phone")
+	catPhone := g.connect(t, cat, "phone")
+	danPhone := g.connect(t, dan, "phone")
 	a.AwaitSettled()
 	b.AwaitSettled()
 
@@ -182,17 +187,21 @@ func TestSplit_AbsentLearnerFetchesNewSet(t *testing.T) {
 	must(t, err)
 	a := &testServer{first}
 	a.addTwoNodes(t)
-	d, e, f := a.addLearner(t, "d"), a.addLearner(t, "e"), a.addLearner(t, "f")
+	d := a.addLearner(t, "d")
+	e := a.addLearner(t, "e")
+	f := a.addLearner(t, "f")
 	absent.Store(f)
 	a.makeLeader(t)
 	a.splitOnto(t, d, e, f)
 	id, ann, _ := a.openDirectIn(t, 32, 0, 0)
 	a.SendText(t, ann, id, "while f is away")
 
-	if f = f.restart(t); !errors.Is(f.awaitFailure(t), cluster.ErrBehind) {
+	f = f.restart(t)
+	if !errors.Is(f.awaitFailure(t), cluster.ErrBehind) {
 		t.Fatal("f did not ask for a snapshot")
 	}
-	if f = f.restart(t).awaitReady(t); f.Host.Owned() != d.Host.Owned() {
+	f = f.restart(t).awaitReady(t)
+	if f.Host.Owned() != d.Host.Owned() {
 		t.Errorf("f owns %v, want %v", f.Host.Owned(), d.Host.Owned())
 	}
 	f.wantOnlyOwnRows(t)
@@ -207,7 +216,10 @@ func TestClusterView_MatchesOwnersStore(t *testing.T) {
 		b.SendText(t, ann, id, fmt.Sprint(i))
 	}
 	scan := func(rows entity.Reader, lower, upper []byte, reverse bool) (keys [][]byte) {
-		must(t, rows.Scan(lower, upper, reverse, func(key, _ []byte) bool { keys = append(keys, bytes.Clone(key)); return true }))
+		must(t, rows.Scan(lower, upper, reverse, func(key, _ []byte) bool {
+			keys = append(keys, bytes.Clone(key))
+			return true
+		}))
 		return keys
 	}
 	lower, upper := b.Host.Owned().Keys()

@@ -71,7 +71,8 @@ func serverCPUTime(b *testing.B) time.Duration {
 // people do it, 50 at a time, whose entities are not in memory.
 func BenchmarkRefresh(b *testing.B) {
 	const people, atOnce = 2000, 50
-	s, tokens := newBenchServer(b), make([]string, people)
+	s := newBenchServer(b)
+	tokens := make([]string, people)
 	var conns []*benchConn
 	for range atOnce {
 		conns = append(conns, s.benchConn(b))
@@ -107,7 +108,8 @@ func BenchmarkPasswords(b *testing.B) {
 	must(b, err)
 	hello := `{"conversation_id":` + s.OpenDirect(b).String() + `,"content":{"text":{"text":"hello"}}}`
 	took := map[string][]time.Duration{}
-	writer, turns := s.benchConn(b), map[string][]*benchConn{"alone": nil, "hashing": {s.benchConn(b), s.benchConn(b), s.benchConn(b)}}
+	writer := s.benchConn(b)
+	turns := map[string][]*benchConn{"alone": nil, "hashing": {s.benchConn(b), s.benchConn(b), s.benchConn(b)}}
 	var guesses atomic.Int64
 	for b.Loop() {
 		for name, guessers := range turns {

@@ -65,7 +65,8 @@ func wantSignedOut(t *testing.T, err error) {
 func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), noPings)
-	phone, laptop := s.DeviceToken(t, "ann", "phone", time.Hour), s.DeviceToken(t, "ann", "laptop", time.Hour)
+	phone := s.DeviceToken(t, "ann", "phone", time.Hour)
+	laptop := s.DeviceToken(t, "ann", "laptop", time.Hour)
 	var his, ours []*deviceSocket
 	for _, url := range s.socketURLs() {
 		for range 2 {
@@ -126,7 +127,8 @@ func TestSignOut_EndsConcurrentConnections(t *testing.T) {
 	s := startServer(t, t.TempDir(), noPings)
 	for round := range 40 {
 		user := fmt.Sprint("ann", round)
-		phone, laptop := s.DeviceToken(t, user, "phone", time.Hour), s.DeviceToken(t, user, "laptop", time.Hour)
+		phone := s.DeviceToken(t, user, "phone", time.Hour)
+		laptop := s.DeviceToken(t, user, "laptop", time.Hour)
 		must(t, s.callWithToken(t, laptop, "Devices.List", "{}"))
 		var all sync.WaitGroup
 		in := make(chan *deviceSocket, 16)

@@ -53,7 +53,8 @@ func (s *testServer) corruptBlock(t *testing.T) {
 		b, err := os.ReadFile(table)
 		must(t, err)
 		if len(b) > len(largest) {
-			largest, name = b, table
+			largest = b
+			name = table
 		}
 	}
 	largest[len(largest)/2] ^= 1

@@ -94,7 +94,8 @@ func TestTenantDeletion_LeavesNoResidueEvenAfterRestore(t *testing.T) {
 	}
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "backup.dir="+t.TempDir())
-	deleted, kept := s.fillTenant(t, "acme", "kingfisher"), s.fillTenant(t, "other", "woodpecker")
+	deleted := s.fillTenant(t, "acme", "kingfisher")
+	kept := s.fillTenant(t, "other", "woodpecker")
 	before, _ := s.backUp(t, "before")
 	ann := deleted.client(t, s)
 	ann.stallUpload(ann.beginUpload(1<<20), 1<<20, []byte(strings.Repeat(deleted.word, 30_000)))
@@ -126,7 +127,8 @@ func TestTenantDeletion_SurvivesFailoverAndOfflineNode(t *testing.T) {
 	t.Parallel()
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
-	deleted, kept := c.fillTenant(t, "acme", "kingfisher"), b.fillTenant(t, "other", "woodpecker")
+	deleted := c.fillTenant(t, "acme", "kingfisher")
+	kept := b.fillTenant(t, "other", "woodpecker")
 	for _, s := range []*testServer{a, b, c} {
 		servertest.Eventually(t, "the node has the file", func() bool { return deleted.hasFiles(s) })
 		deleted.wantIntact(t, s)
@@ -170,7 +172,8 @@ func TestTenantDeletion_SparesUnservedTenant(t *testing.T) {
 	}
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	kept, deleted := s.fillTenant(t, "acme", "woodpecker"), s.fillTenant(t, "other", "kingfisher")
+	kept := s.fillTenant(t, "acme", "woodpecker")
+	deleted := s.fillTenant(t, "other", "kingfisher")
 	httpClient{t, s.HTTPURL(), bearer(s.tenantToken(t, "acme", "bob"))}.call("Profiles.Change", `{"first_name":"Bob"}`)
 	s.runTenant(t, "set acme webhook.url=https://acme.invalid/hook webhook.secret=whsec_"+strings.Repeat("abcd", 8))
 	backup, _ := s.backUp(t, "before")

@@ -159,7 +159,8 @@ func TestTenantRegistry_SurvivesSnapshotAndFailover(t *testing.T) {
 	a.makeLeader(t)
 	c.Close(t)
 	b.runTenant(t, "suspend early")
-	key, late := b.clientSecret(t, "create late"), a.tenantToken(t, "late", "ann")
+	key := b.clientSecret(t, "create late")
+	late := a.tenantToken(t, "late", "ann")
 	a.wantEqualStores(t, 2)
 	must(t, a.Host.PurgeLog(t.Context(), true))
 	if err := c.restart(t).awaitFailure(t); !errors.Is(err, cluster.ErrBehind) {
@@ -210,7 +211,8 @@ func TestTenantRegistry_RejectsBadInput(t *testing.T) {
 	const conflict = "acme is in both the configuration and the store"
 	both := servertest.Config(t, s.Dir, "tenants.acme.profile=bench")
 	s.Reread = func() (config.Config, error) { return both, nil }
-	if s.Reload(); !s.ReloadFailed.Load() {
+	s.Reload()
+	if !s.ReloadFailed.Load() {
 		t.Error("a reload accepted the name of a stored tenant")
 	}
 	s.wantAccess(t, 200, s.tenantToken(t, "acme", "ann"))
@@ -233,14 +235,16 @@ func TestTenantRegistry_KeepsConcurrentChangesAndPages(t *testing.T) {
 		})
 	}
 	running.Wait()
-	p, got := s.openConsole(t), ""
+	p := s.openConsole(t)
+	got := ""
 	for after, more := "", true; more; more = after != "" {
 		var page httpapi.Tenants
 		p.request("/admin/tenants", fmt.Sprintf(`{"limit":2,"after":%q}`, after), &page)
 		for _, one := range page.Tenants {
 			got += fmt.Sprint(one.Tenant, len(one.Settings), " ")
 		}
-		after, got = page.Next, got+"| "
+		after = page.Next
+		got = got + "| "
 	}
 	if want := "acme5 b0 | c0 d0 | demo0 e0 f0 | "; got != want {
 		t.Errorf("names and setting counts = %q, want %q", got, want)
@@ -302,7 +306,8 @@ func TestTenantRegistry_EncryptsSecretsWithKeyOutsideStore(t *testing.T) {
 	}))
 	defer checks.Close()
 	s := startServer(t, t.TempDir())
-	key, other := s.clientSecret(t, "create acme --profile bench"), s.clientSecret(t, "create other")
+	key := s.clientSecret(t, "create acme --profile bench")
+	other := s.clientSecret(t, "create other")
 	setSecrets := "set acme webhook.url=" + checks.URL + "/canary webhook.secret=whsec_" + strings.Repeat("canary00", 6)
 	shown := s.runTenant(t, setSecrets+" webhook.insecure_http=true webhook.insecure_private_addresses=true webhook.check=refuse run_by=plaintext --json")
 	var stored []byte

@@ -12,7 +12,8 @@ import (
 func TestTranslations_RequireReadAndWriteScopes(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t)
-	text, voice := b.send("The key is under the mat"), b.sendVoice(silentWAV(1))
+	text := b.send("The key is under the mat")
+	voice := b.sendVoice(silentWAV(1))
 	asBob := func(scopes ...string) httpClient {
 		return httpClient{t, b.HTTPURL(), bearer(b.runKey(t, httpapi.KeysRequest{Create: strings.Join(scopes, "-"), Scopes: scopes}, ""), "bob-5582")}
 	}
@@ -27,7 +28,8 @@ func TestTranslations_RequireReadAndWriteScopes(t *testing.T) {
 func TestTranslations_AreWithheldAfterSignOut(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t)
-	voice, laptop := b.sendVoice(silentWAV(1)), httpClient{t, b.HTTPURL(), bearer(b.DeviceToken(t, "bob-5582", "laptop", servertest.Timeout))}
+	voice := b.sendVoice(silentWAV(1))
+	laptop := httpClient{t, b.HTTPURL(), bearer(b.DeviceToken(t, "bob-5582", "laptop", servertest.Timeout))}
 	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
 		laptop.call("Devices.SignOut", `{"device_id":"phone"}`)
 		textResponse("secreto")(w, r)
@@ -66,7 +68,9 @@ func TestTranslations_RefusedTextUsesQuota(t *testing.T) {
 func TestTranslations_FailedRecordingUsesQuota(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t, "tenants.demo.policy.transcribed_seconds_per_day=300")
-	most, long, broken := b.sendVoice(silentWAV(280)), b.sendVoice(silentWAV(302)), b.sendVoice(silentWAV(1))
+	most := b.sendVoice(silentWAV(280))
+	long := b.sendVoice(silentWAV(302))
+	broken := b.sendVoice(silentWAV(1))
 	b.transcribe(b.bob, most).Want(t, 200, "stand-in")
 	b.transcribe(b.bob, long).Want(t, 413, "5 minutes")
 	b.respondWith(fixedResponse(500, "text/plain", "cannot decode"))

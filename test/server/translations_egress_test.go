@@ -16,8 +16,10 @@ func (b *translationFixture) forward(seq, to string) string {
 func TestTranslations_FollowAssistantPrivacyRules(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t)
-	group, other := b.group, b.bob.call("Groups.Create", `{"request_id":"other","name":"Other"}`).Field("conversation_id")
-	text, voice := b.send("The key is under the mat"), b.sendVoice(silentWAV(1))
+	group := b.group
+	other := b.bob.call("Groups.Create", `{"request_id":"other","name":"Other"}`).Field("conversation_id")
+	text := b.send("The key is under the mat")
+	voice := b.sendVoice(silentWAV(1))
 	lasting := b.forward(text, other)
 	b.ann.call("Timers.SetAutoDelete", `{"conversation_id":%s,"seconds":86400}`, group)
 	b.group = group

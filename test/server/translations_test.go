@@ -145,7 +145,10 @@ func TestTranslations_SendOnlyTextAndLanguage(t *testing.T) {
 func TestTranslations_RequireAccessAndConsent(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t)
-	revoked, hidden, stays, voice := b.send("revoked"), b.send("hidden"), b.send("stays"), b.sendVoice(silentWAV(1))
+	revoked := b.send("revoked")
+	hidden := b.send("hidden")
+	stays := b.send("stays")
+	voice := b.sendVoice(silentWAV(1))
 	once := b.ann.call("Messages.Send", `{"conversation_id":%s,"content":{"image":{"media":{"ref":%q},"caption":"once","once":true}}}`, b.group, b.ann.upload(jpegWithMetadata(t, "a"), "")).Field("seq")
 	b.ann.call("Messages.Revoke", `{"conversation_id":%s,"seq":%s}`, b.group, revoked)
 	b.bob.call("Messages.Delete", `{"conversation_id":%s,"seqs":[%s]}`, b.group, hidden)
@@ -174,12 +177,16 @@ func TestTranslations_CacheRevealsNothingAboutOthers(t *testing.T) {
 	t.Parallel()
 	const took = 200 * time.Millisecond
 	b := newTranslationFixture(t, "tenants.demo.policy.translated_chars_per_day=5000")
-	b.respondWith(func(w http.ResponseWriter, r *http.Request) { <-time.After(took); textResponse("hola")(w, r) })
+	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
+		<-time.After(took)
+		textResponse("hola")(w, r)
+	})
 	text := strings.Repeat("hello ", 500)
 	seq := b.send(text)
 	b.translate(b.bob, seq, "es").Want(t, 200, "hola")
 	began := time.Now()
-	if b.translate(b.ann, seq, "es").Want(t, 200, "hola"); time.Since(began) < took {
+	b.translate(b.ann, seq, "es").Want(t, 200, "hola")
+	if time.Since(began) < took {
 		t.Error("the author can tell from the speed that somebody has translated the message")
 	}
 	b.translate(b.bob, seq, "es").Want(t, 200, "hola") // It costs nothing, or there would be no quota for it.
@@ -199,7 +206,9 @@ func TestTranslations_CacheRevealsNothingAboutOthers(t *testing.T) {
 func TestTranslations_RecheckAccessAfterResponse(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t)
-	text, other, voice := b.send("hello"), b.send("bye"), b.sendVoice(silentWAV(1))
+	text := b.send("hello")
+	other := b.send("bye")
+	voice := b.sendVoice(silentWAV(1))
 	meanwhile := func(p httpClient, method, body string) {
 		b.respondWith(func(w http.ResponseWriter, r *http.Request) {
 			p.call(method, "%s", body)
@@ -219,8 +228,13 @@ func TestTranslations_RecheckAccessAfterResponse(t *testing.T) {
 func TestTranslations_RecheckConsentAfterQueueing(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t)
-	voice, goOn, ended := b.sendVoice(silentWAV(1)), make(chan struct{}), make(chan servertest.Response, 6)
-	b.respondWith(func(w http.ResponseWriter, r *http.Request) { <-goOn; textResponse("hola")(w, r) })
+	voice := b.sendVoice(silentWAV(1))
+	goOn := make(chan struct{})
+	ended := make(chan servertest.Response, 6)
+	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
+		<-goOn
+		textResponse("hola")(w, r)
+	})
 	for _, p := range []httpClient{b.ann, b.ann, b.cat, b.cat} {
 		go func() { ended <- b.transcribe(p, voice) }()
 	}
@@ -256,7 +270,9 @@ func TestTranslations_HideProviderErrors(t *testing.T) {
 	}
 	for _, kind := range []string{"openai", "libretranslate", "apertium"} {
 		b := newTranslationFixture(t, "tenants.demo.translator.kind="+kind, "tenants.demo.translator.languages=es")
-		text, voice, sent := b.send("hello"), b.sendVoice(silentWAV(1)), 0
+		text := b.send("hello")
+		voice := b.sendVoice(silentWAV(1))
+		sent := 0
 		for name, h := range map[string]http.HandlerFunc{
 			"401":  fixedResponse(401, "application/json", `{"error":"wrong key LEAK"}`),
 			"429":  fixedResponse(429, "application/json", `{"error":"LEAK"}`),
@@ -274,7 +290,8 @@ func TestTranslations_HideProviderErrors(t *testing.T) {
 				got = append(got, b.transcribe(b.bob, voice))
 			}
 			for _, a := range got {
-				if sent++; a.WantNot(t, "LEAK", "127.0.0.1").StatusCode != 503 && (name != "stream" || !strings.Contains(a.Text, "could not process")) {
+				sent++
+				if a.WantNot(t, "LEAK", "127.0.0.1").StatusCode != 503 && (name != "stream" || !strings.Contains(a.Text, "could not process")) {
 					t.Errorf("%s, %s: got %d %s, want 503", kind, name, a.StatusCode, a.Text)
 				}
 			}
@@ -420,7 +437,10 @@ func TestTranslations_FollowPostVisibility(t *testing.T) {
 func TestTranslations_CoalesceConcurrentRequests(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t)
-	popular, other, goOn, ended := b.send("popular"), b.send("other"), make(chan struct{}), make(chan servertest.Response, 32)
+	popular := b.send("popular")
+	other := b.send("other")
+	goOn := make(chan struct{})
+	ended := make(chan servertest.Response, 32)
 	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "popular") { // Without the body, the test fails.
 			<-goOn

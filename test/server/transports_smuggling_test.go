@@ -116,7 +116,8 @@ func responseStatuses(t *testing.T, addr, request string) (all []int) {
 			return all
 		}
 		must(t, err)
-		if all = append(all, resp.StatusCode); resp.StatusCode == http.StatusSwitchingProtocols {
+		all = append(all, resp.StatusCode)
+		if resp.StatusCode == http.StatusSwitchingProtocols {
 			return all
 		}
 		_, err = io.Copy(io.Discard, resp.Body)

@@ -36,9 +36,13 @@ func (m *Member) fork() error {
 		return nil
 	}
 	m.cfg.Group, m.cfg.Applied, m.cfg.Voters, m.cfg.Learners = machine.Group(), m.status.Applied, machine.Voters(), nil
-	m.toWrite, m.toApply, m.deferred, m.status.Leader = nil, nil, nil, 0
+	m.toWrite = nil
+	m.toApply = nil
+	m.deferred = nil
+	m.status.Leader = 0
 	m.failReads()
-	if m.cfg.Changed(); slices.Min(m.cfg.Voters) == m.cfg.ID {
+	m.cfg.Changed()
+	if slices.Min(m.cfg.Voters) == m.cfg.ID {
 		m.campaignIn = forkCampaignTicks
 	}
 	return m.startNode()
@@ -48,7 +52,8 @@ func (m *Member) tickCampaign() {
 	if m.campaignIn == 0 {
 		return
 	}
-	if m.campaignIn--; m.campaignIn == 0 && m.status.Leader == 0 && len(m.cfg.Voters) > 1 {
+	m.campaignIn--
+	if m.campaignIn == 0 && m.status.Leader == 0 && len(m.cfg.Voters) > 1 {
 		_ = m.node.Campaign() // On failure, the election timeout triggers a retry.
 	}
 }

@@ -15,9 +15,15 @@ type forkingMachine struct {
 	synced  int
 }
 
-func (m *forkingMachine) Apply(e Entry) error { m.entries = append(m.entries, e); return nil }
-func (m *forkingMachine) Sync() error         { m.synced = len(m.entries); return nil }
-func (m *forkingMachine) Voters() []uint64    { return [][]uint64{{1, 2, 3}, {4, 5, 6}}[m.Group()] }
+func (m *forkingMachine) Apply(e Entry) error {
+	m.entries = append(m.entries, e)
+	return nil
+}
+func (m *forkingMachine) Sync() error {
+	m.synced = len(m.entries)
+	return nil
+}
+func (m *forkingMachine) Voters() []uint64 { return [][]uint64{{1, 2, 3}, {4, 5, 6}}[m.Group()] }
 
 func (m *forkingMachine) Group() uint64 {
 	if m.id > 3 && slices.ContainsFunc(m.entries, func(e Entry) bool { return string(e.Data) == "fork" }) {
@@ -85,7 +91,8 @@ func TestFork_GroupsShareOnlyEarlierEntries(t *testing.T) {
 	for seed := range uint64(runs) {
 		f := &forkTest{rand: rand.New(rand.NewPCG(seed, 0))}
 		for i := range f.members {
-			f.disks[i], f.machines[i] = newDisk(t), forkingMachine{uint64(i + 1), []Entry{{EntryID: First}}, 1}
+			f.disks[i] = newDisk(t)
+			f.machines[i] = forkingMachine{uint64(i + 1), []Entry{{EntryID: First}}, 1}
 			f.restart(t, i)
 		}
 		forkAt := func() int {
@@ -93,7 +100,8 @@ func TestFork_GroupsShareOnlyEarlierEntries(t *testing.T) {
 		}
 		lags := func(m forkingMachine) bool { return forkAt() < 0 || len(m.entries) < forkAt()+entries }
 		for i := 0; slices.ContainsFunc(f.machines[:], lags); i++ {
-			if f.step(t, i); i == maxSteps || t.Failed() {
+			f.step(t, i)
+			if i == maxSteps || t.Failed() {
 				t.Fatalf("seed %d: no progress after %d steps", seed, i)
 			}
 		}

@@ -96,7 +96,8 @@ func OpenLog(db *storage.DB) (*Log, error) {
 		}
 		return bad == nil
 	})
-	if l.cached = len(l.slots); err != nil || bad != nil {
+	l.cached = len(l.slots)
+	if err != nil || bad != nil {
 		return nil, fmt.Errorf("read the Raft log: %w", errors.Join(err, bad))
 	}
 	return l, nil
@@ -109,7 +110,8 @@ func (l *Log) reconcile(applied EntryID) error {
 		return ErrBehind
 	}
 	if l.state.term < applied.Term || l.mutant.Is(mutant.VoteNotKept) {
-		l.state.term, l.state.vote = max(applied.Term, l.Last().Term), 0
+		l.state.term = max(applied.Term, l.Last().Term)
+		l.state.vote = 0
 	}
 	if term, err := l.Term(applied.Index); err == nil && term == applied.Term {
 		l.state.commit = max(l.state.commit, applied.Index)
@@ -126,7 +128,8 @@ func (l *Log) joinGroup(group uint64, applied EntryID) error {
 	case group < l.group: // Only the state machine was rolled back, so the log's promises still count.
 		return ErrRolledBack
 	}
-	l.group, l.state = group, hardState{term: applied.Term}
+	l.group = group
+	l.state = hardState{term: applied.Term}
 	return l.db.Commit(append(l.reset(applied), entity.Write{Key: groupKey, Val: encodeUint64s(group)}))
 }
 
@@ -134,7 +137,10 @@ func (l *Log) joinGroup(group uint64, applied EntryID) error {
 func (l *Log) reset(applied EntryID) []entity.Write {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.begin, l.slots, l.cached, l.state.commit = applied, nil, 0, applied.Index
+	l.begin = applied
+	l.slots = nil
+	l.cached = 0
+	l.state.commit = applied.Index
 	return []entity.Write{{Key: entryKey(0), End: entryKey(math.MaxUint64)}, l.beginRow(applied), l.stateRow()}
 }
 
@@ -150,7 +156,8 @@ func (l *Log) stateRow() entity.Write {
 // write if only the commit index changed.
 func (l *Log) write(asked []*pb.Message) error {
 	var writes []entity.Write
-	promised, last := false, l.Last().Index
+	promised := false
+	last := l.Last().Index
 	for _, m := range asked {
 		if m.Term != nil {
 			promised = promised || m.GetTerm() != l.state.term || m.GetVote() != l.state.vote
@@ -161,7 +168,8 @@ func (l *Log) write(asked []*pb.Message) error {
 				writes = append(writes, entity.Write{Key: entryKey(e.GetIndex()), End: entryKey(last + 1)})
 			}
 			val := append(binary.BigEndian.AppendUint64(make([]byte, 0, 9+len(e.Data)), e.GetTerm()), byte(e.GetType()))
-			writes, last = append(writes, entity.Write{Key: entryKey(e.GetIndex()), Val: append(val, e.Data...)}), e.GetIndex()
+			writes = append(writes, entity.Write{Key: entryKey(e.GetIndex()), Val: append(val, e.Data...)})
+			last = e.GetIndex()
 		}
 	}
 	if len(writes) == 0 && !promised {
@@ -208,7 +216,8 @@ func (l *Log) trim(through uint64) error {
 	n := int(through - l.begin.Index)
 	l.begin = EntryID{through, l.slots[n-1].term}
 	clear(l.slots[:n])
-	l.slots, l.cached = l.slots[n:], max(0, l.cached-n)
+	l.slots = l.slots[n:]
+	l.cached = max(0, l.cached-n)
 	row := l.beginRow(l.begin)
 	l.mu.Unlock()
 	return l.db.Commit([]entity.Write{{Key: entryKey(from), End: entryKey(through + 1)}, row, l.stateRow()})
@@ -279,7 +288,8 @@ func (l *Log) Entries(from, to, most uint64) (all []*pb.Entry, err error) {
 	}
 	size := uint64(0)
 	take := func(e *pb.Entry) bool {
-		if size += uint64(len(e.Data)) + entryBytes; size <= most || len(all) == 0 {
+		size += uint64(len(e.Data)) + entryBytes
+		if size <= most || len(all) == 0 {
 			all = append(all, e)
 		}
 		return size < most

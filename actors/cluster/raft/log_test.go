@@ -29,7 +29,8 @@ func newDisk(t *testing.T) *disk {
 }
 
 func (d *disk) must(err error) {
-	if d.t.Helper(); err != nil {
+	d.t.Helper()
+	if err != nil {
 		d.t.Fatal(err)
 	}
 }

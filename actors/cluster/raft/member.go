@@ -151,7 +151,8 @@ func (m *Member) startNode() error {
 	if err != nil {
 		return fmt.Errorf("start raft: %w", err)
 	}
-	if m.node = node; slices.Equal(cfg.Voters, []uint64{cfg.ID}) {
+	m.node = node
+	if slices.Equal(cfg.Voters, []uint64{cfg.ID}) {
 		_ = m.node.Campaign() // On failure, the election timeout triggers a retry.
 	}
 	return nil
@@ -175,7 +176,8 @@ func (m *Member) Tick() {
 	m.tickSplitVote()
 	m.tickCampaign()
 	if m.writing > 0 {
-		if m.writing++; m.writing%stuckTicks == 0 {
+		m.writing++
+		if m.writing%stuckTicks == 0 {
 			m.transferLeadership()
 		}
 	}
@@ -216,10 +218,13 @@ func (m *Member) end(err error) {
 	if m.ended {
 		return
 	}
-	m.ended, m.status.Leader, m.status.Leading = true, 0, false
+	m.ended = true
+	m.status.Leader = 0
+	m.status.Leading = false
 	m.failProposals()
 	m.failReads()
-	if m.cfg.Changed(); err != nil {
+	m.cfg.Changed()
+	if err != nil {
 		m.cfg.Fail(err)
 	}
 }
@@ -260,7 +265,8 @@ func (m *Member) noteLeader() {
 	if now.GetTerm() == m.status.Term && now.Lead == m.status.Leader {
 		return
 	}
-	m.status.Term, m.status.Leader = now.GetTerm(), now.Lead
+	m.status.Term = now.GetTerm()
+	m.status.Leader = now.Lead
 	m.status.Leading = m.cfg.Mutant.Is(mutant.LeadsEarly) && now.Lead == m.cfg.ID
 	m.failProposals()
 	m.cfg.Changed()
@@ -285,7 +291,8 @@ func (m *Member) route(msg *pb.Message) {
 	case m.cfg.ID:
 		_ = m.node.Step(msg) // Raft always accepts its own messages.
 	default:
-		if m.send(msg); msg.GetType() == pb.MsgSnap {
+		m.send(msg)
+		if msg.GetType() == pb.MsgSnap {
 			m.node.ReportSnapshot(msg.GetTo(), raft.SnapshotFailure) // Makes Raft retry until the follower has fetched a snapshot.
 		}
 	}

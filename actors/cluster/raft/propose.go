@@ -58,7 +58,8 @@ func (m *Member) propose(p *proposal) {
 	if m.cfg.Mutant.Is(mutant.StaleTerm) {
 		p.term = m.status.Term
 	}
-	if m.drain(); !m.status.Leading || m.status.Term != p.term {
+	m.drain()
+	if !m.status.Leading || m.status.Term != p.term {
 		m.complete(p, ErrLost)
 		return
 	}
@@ -117,7 +118,8 @@ func (m *Member) transferLeadership(among ...uint64) bool {
 	var best, most uint64
 	m.node.WithProgress(func(id uint64, kind raft.ProgressType, p tracker.Progress) {
 		if id != m.cfg.ID && kind == raft.ProgressTypePeer && p.Match > most && (among == nil || slices.Contains(among, id)) {
-			best, most = id, p.Match
+			best = id
+			most = p.Match
 		}
 	})
 	if best == 0 || m.status.Leader != m.cfg.ID {

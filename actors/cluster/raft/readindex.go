@@ -59,7 +59,10 @@ func (m *Member) ReadIndex(done func(sure bool)) {
 // requestReadIndex sends one ReadIndex request for all waiting reads.
 func (m *Member) requestReadIndex() {
 	r := &m.reads
-	r.asking, r.waiting, r.first, r.ticks = r.waiting, nil, r.number+1, 0
+	r.asking = r.waiting
+	r.waiting = nil
+	r.first = r.number + 1
+	r.ticks = 0
 	m.retryReadIndex()
 }
 
@@ -94,14 +97,17 @@ func (m *Member) tickReads() {
 	for ; len(r.answered) > 0 && r.answered[0].ticks > maxReadTicks; r.answered = r.answered[1:] {
 		m.completeReads(r.answered[0].all, false)
 	}
-	switch r.ticks++; {
+	r.ticks++
+	switch {
 	case r.asking == nil:
 	case r.ticks > maxReadTicks:
 		m.completeReads(r.asking, false)
 		m.requestReadIndex()
 	case r.ticks%readRetryTicks == 0: // Newer reads may join the retry if responses to earlier requests are ignored.
 		if r.waiting != nil && m.status.Leader == 0 {
-			r.asking, r.waiting, r.first = append(r.asking, r.waiting...), nil, r.number+1
+			r.asking = append(r.asking, r.waiting...)
+			r.waiting = nil
+			r.first = r.number + 1
 		}
 		m.retryReadIndex()
 	}
@@ -113,7 +119,9 @@ func (m *Member) failReads() {
 		m.completeReads(a.all, false)
 	}
 	m.completeReads(append(r.asking, r.waiting...), false)
-	r.waiting, r.asking, r.answered = nil, nil, nil
+	r.waiting = nil
+	r.asking = nil
+	r.answered = nil
 }
 
 func (m *Member) completeReads(all []func(bool), sure bool) {

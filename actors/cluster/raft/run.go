@@ -46,12 +46,14 @@ func (m *Member) Write() bool {
 	m.writeMu.Lock()
 	defer m.writeMu.Unlock()
 	m.mu.Lock()
-	asked, through := m.toWrite, m.trim.synced
+	asked := m.toWrite
+	through := m.trim.synced
 	if m.ended || len(asked) == 0 && through <= m.log.LastTrimmed().Index {
 		m.mu.Unlock()
 		return false
 	}
-	m.toWrite, m.writing = nil, 1
+	m.toWrite = nil
+	m.writing = 1
 	m.mu.Unlock()
 
 	err := m.log.write(asked)
@@ -61,7 +63,8 @@ func (m *Member) Write() bool {
 	}
 	m.mu.Lock()
 	defer m.unlock()
-	if m.writing = 0; m.cfg.Mutant.Is(mutant.NoQuorum) {
+	m.writing = 0
+	if m.cfg.Mutant.Is(mutant.NoQuorum) {
 		m.completeThrough(m.log.Last().Index)
 	}
 	return true
@@ -87,8 +90,10 @@ func (m *Member) finish(asked []*pb.Message, err error, what string) {
 // Apply passes committed entries to the state machine. It reports whether there was work to do.
 func (m *Member) Apply() bool {
 	m.mu.Lock()
-	asked, trim := m.toApply, m.trim
-	if m.toApply = nil; m.ended || len(asked) == 0 && trim.wanted == trim.synced {
+	asked := m.toApply
+	trim := m.trim
+	m.toApply = nil
+	if m.ended || len(asked) == 0 && trim.wanted == trim.synced {
 		m.mu.Unlock()
 		return false
 	}
@@ -109,7 +114,8 @@ func (m *Member) Apply() bool {
 	m.finish(asked, err, "apply the Raft log")
 	m.mu.Lock()
 	defer m.unlock()
-	if m.trim.synced = trim.wanted; trim.wanted > trim.synced {
+	m.trim.synced = trim.wanted
+	if trim.wanted > trim.synced {
 		wake(m.writes)
 	}
 	m.completeThrough(m.status.Applied.Index) // Must follow finish, or Raft would reject the next membership change.
@@ -124,8 +130,10 @@ func (m *Member) apply(from *pb.Entry) error {
 	}
 	m.mu.Lock()
 	if p := m.proposed[e.Index]; p != nil && p.term == e.Term {
-		if e.Local = p.local; p.change != nil && change == nil {
-			p.err, e.Local = ErrChanging, nil
+		e.Local = p.local
+		if p.change != nil && change == nil {
+			p.err = ErrChanging
+			e.Local = nil
 		}
 	}
 	m.mu.Unlock()
@@ -139,7 +147,8 @@ func (m *Member) apply(from *pb.Entry) error {
 	}
 	m.mu.Lock()
 	defer m.unlock()
-	if m.status.Applied = e.EntryID; change != nil && !m.ended {
+	m.status.Applied = e.EntryID
+	if change != nil && !m.ended {
 		m.log.members = m.node.ApplyConfChange(change)
 	}
 	m.sendDeferred()
@@ -166,7 +175,8 @@ func entryOf(from *pb.Entry) (e Entry, change *pb.ConfChangeV2, err error) {
 func (m *Member) Trim(through uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if through = min(through, m.status.Applied.Index); through > max(m.trim.wanted, m.log.LastTrimmed().Index) {
+	through = min(through, m.status.Applied.Index)
+	if through > max(m.trim.wanted, m.log.LastTrimmed().Index) {
 		m.trim.wanted = through
 		wake(m.applies)
 	}

@@ -95,7 +95,8 @@ func (b *counterMachine) Apply(e raft.Entry) error {
 		}
 	}
 	var writes []entity.Write
-	switch b.Place = e.EntryID; {
+	b.Place = e.EntryID
+	switch {
 	case in.Members != nil:
 		b.Members = *in.Members
 	case in.Number == 0:
@@ -106,7 +107,8 @@ func (b *counterMachine) Apply(e raft.Entry) error {
 	case b.leader != b && b.leader.n.Running() && b.leader.term == b.n.Member.Status().Term && b.leader.Count < in.Number:
 		return fmt.Errorf("entry %v is applied here before its leader has applied it", e.EntryID)
 	default:
-		if b.Count++; b.Count > uint64(len(b.authors)) {
+		b.Count++
+		if b.Count > uint64(len(b.authors)) {
 			b.authors = append(b.authors, in.Author)
 		}
 		writes = append(writes, entity.Write{Key: fmt.Append(nil, in.Number), Val: fmt.Append(nil, in.Author)})
@@ -126,13 +128,16 @@ func (b *counterMachine) changed() {
 
 // read asks again and again whether the node has everything.
 func (b *counterMachine) read() {
-	if b.n.After(b.w.RandDuration(400*time.Millisecond), b.read); !b.open {
+	b.n.After(b.w.RandDuration(400*time.Millisecond), b.read)
+	if !b.open {
 		return
 	}
 	want, answer := b.acked, b.once()
 	b.n.Member.ReadIndex(func(sure bool) {
-		if answer(); sure && b.n.Running() {
-			if b.w.Counts["confirmed reads"]++; b.Count < want {
+		answer()
+		if sure && b.n.Running() {
+			b.w.Counts["confirmed reads"]++
+			if b.Count < want {
 				b.w.Fail("node %d has confirmed a read at the number %d, but %d was acknowledged before", b.n.ID, b.Count, want)
 			}
 		}
@@ -175,12 +180,14 @@ func (c *proposer) work() {
 
 func (c *proposer) propose() {
 	c.number++
-	in, answer := counterEntry{Number: c.number, Author: c.author}, c.once()
+	in := counterEntry{Number: c.number, Author: c.author}
+	answer := c.once()
 	if c.w.OneIn(20) {
 		in.Filler = strings.Repeat("x", c.w.Rand.IntN(2000)) // Several sectors.
 	}
 	c.n.Member.Propose(c.term, text(in), in, func(err error) {
-		switch answer(); {
+		answer()
+		switch {
 		case !c.n.Running():
 		case errors.Is(err, raft.ErrLost):
 			c.lost++
@@ -192,8 +199,10 @@ func (c *proposer) propose() {
 			c.w.Fail("node %d has acknowledged the number %d after %d", c.n.ID, in.Number, c.last)
 		default:
 			c.w.Counts["acknowledged"]++
-			if c.last = in.Number; in.Number > c.acked {
-				c.acked, c.ackedBy = in.Number, c.n.ID
+			c.last = in.Number
+			if in.Number > c.acked {
+				c.acked = in.Number
+				c.ackedBy = c.n.ID
 			}
 		}
 	})
@@ -279,7 +288,9 @@ func TestSimulatedRaft_FailoverIsFast(t *testing.T) {
 			l := newCounterApp(w)
 			for i := 0; i < perSeed && w.Await("a node leads", func() bool { return w.Leader() != nil }); i++ {
 				w.Advance(300*time.Millisecond + w.RandDuration(100*time.Millisecond))
-				old, began, before := w.Leader(), w.Now(), uint64(len(l.authors))
+				old := w.Leader()
+				began := w.Now()
+				before := uint64(len(l.authors))
 				term := w.Last().Term
 				old.CutPower(time.Hour)
 				w.Await("another node acknowledges", func() bool { return l.acked > before && l.ackedBy != old.ID })

@@ -38,7 +38,8 @@ func (m *Member) tickSplitVote() {
 	if m.splitVote.term != m.status.Term || m.splitVote.beaten {
 		return
 	}
-	if m.splitVote.ticks++; m.splitVote.ticks == splitVoteTicks && m.node.BasicStatus().RaftState == raft.StateCandidate {
+	m.splitVote.ticks++
+	if m.splitVote.ticks == splitVoteTicks && m.node.BasicStatus().RaftState == raft.StateCandidate {
 		_ = m.node.Campaign() // On failure, the election timeout triggers a retry.
 	}
 }

@@ -126,9 +126,15 @@ func (n *node) scan(lower, upper []byte, reverse bool, yield func(key, val []byt
 	}
 	above := bytes.Compare(n.key, lower) >= 0
 	below := upper == nil || bytes.Compare(n.key, upper) < 0
-	first, second, toFirst, toSecond := n.left, n.right, above, below
+	first := n.left
+	second := n.right
+	toFirst := above
+	toSecond := below
 	if reverse {
-		first, second, toFirst, toSecond = n.right, n.left, below, above
+		first = n.right
+		second = n.left
+		toFirst = below
+		toSecond = above
 	}
 	if toFirst && !first.scan(lower, upper, reverse, yield) {
 		return false

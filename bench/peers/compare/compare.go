@@ -123,10 +123,12 @@ func (e *Entry) round(ctx context.Context, l Load, dir string) string {
 		return ""
 	}
 	o := cmp.Or(e.Outcomes[l.Key], &Outcome{})
-	if e.Outcomes[l.Key] = o; o.err != nil {
+	e.Outcomes[l.Key] = o
+	if o.err != nil {
 		return ""
 	}
-	began, before := time.Now(), machine.TakeSnapshot()
+	began := time.Now()
+	before := machine.TakeSnapshot()
 	report, err := e.measure(ctx, l, dir)
 	if err != nil {
 		*o = Outcome{Failed: fmt.Sprintf("round %d: %s", len(o.Rounds)+1, oneLine(err)), err: err}
@@ -136,7 +138,8 @@ func (e *Entry) round(ctx context.Context, l Load, dir string) string {
 	use.Add(before, machine.TakeSnapshot(), nil)
 	figures := report.Figures()
 	o.Rounds, o.Warnings = append(o.Rounds, figures), append(o.Warnings, use.Warnings()...)
-	o.Medians, e.Commit = medians(o.Rounds), report.Versions.Commit
+	o.Medians = medians(o.Rounds)
+	e.Commit = report.Versions.Commit
 	said := ""
 	for _, column := range l.columns {
 		if f, ok := figures.Find(column.figure); ok {

@@ -37,7 +37,8 @@ func scripted(t *testing.T, script map[string][]float64, keys ...string) (c *Com
 		key := order[len(order)-1]
 		cost := script[key][0]
 		report := &loadtest.Report{CPUPerMessage: &cost, E2EP50Ms: &cost}
-		if script[key] = script[key][1:]; cost == 0 {
+		script[key] = script[key][1:]
+		if cost == 0 {
 			return report, exit.Errorf(exit.Refused, "one was lost")
 		}
 		return report, nil

@@ -51,8 +51,11 @@ func (s Sizes) Loads() ([]Load, error) {
 		return nil, err
 	}
 	talking := loadtest.Plan{Size: s.Size, Duration: s.Duration, Warmup: s.Warmup, InFlight: 1}
-	group, idle := talking, loadtest.Plan{Kind: "idle", Connections: s.Connections, Warmup: s.Pause, Size: s.Size}
-	group.Kind, group.Members, group.Senders = "group", s.Members, s.Senders
+	group := talking
+	idle := loadtest.Plan{Kind: "idle", Connections: s.Connections, Warmup: s.Pause, Size: s.Size}
+	group.Kind = "group"
+	group.Members = s.Members
+	group.Senders = s.Senders
 	members := result.Number(float64(s.Members))
 	return []Load{s.steady(talking), s.direct(talking, 1), s.direct(talking, 8), {
 		Key: "group", Title: fmt.Sprintf("Group of %s with %d senders", members, s.Senders), Plan: group.String(), Rounds: s.Rounds,
@@ -90,14 +93,17 @@ func (s Sizes) check() error {
 // steady returns the direct workload as an open loop. At an ordinary rate, messages share no system calls.
 func (s Sizes) steady(p loadtest.Plan) Load {
 	p.Rate = s.Rate
-	l, rate := s.direct(p, 1), result.Number(float64(s.Rate))+" per second"
+	l := s.direct(p, 1)
+	rate := result.Number(float64(s.Rate)) + " per second"
 	l.Key, l.Title = "steady", fmt.Sprintf("%s users in pairs, %s", result.Number(float64(s.Users)), rate)
 	l.columns[0].headline = "CPU per message, " + rate
 	return l
 }
 
 func (s Sizes) direct(p loadtest.Plan, inFlight int) Load {
-	p.Kind, p.Users, p.InFlight = "direct", s.Users, inFlight
+	p.Kind = "direct"
+	p.Users = s.Users
+	p.InFlight = inFlight
 	flight := fmt.Sprint(inFlight, " in flight")
 	rate := column{"rate", "messages", result.Higher, ""}
 	if inFlight > 1 {

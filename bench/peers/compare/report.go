@@ -84,10 +84,14 @@ func (c *Comparison) bars(l Load, col column) plot.Group {
 			if !e.Durable && l.plan.Connections == 0 {
 				bar.Note = "no fsync"
 			}
-			g.Unit, bar.Value, bar.Low, bar.High = s.Unit, s.Median, s.Low, s.High
+			g.Unit = s.Unit
+			bar.Value = s.Median
+			bar.Low = s.Low
+			bar.High = s.High
 			g.Bars = append(g.Bars, bar)
 		} else if e.failed(l) {
-			bar.Note, bar.Value = "failed", math.NaN()
+			bar.Note = "failed"
+			bar.Value = math.NaN()
 			failed = append(failed, bar)
 		}
 	}
@@ -157,12 +161,14 @@ func (c *Comparison) notes() (all []string) {
 		all = append(all, fmt.Sprintf("%s (%s): %s", e.Name, strings.TrimSpace(fmt.Sprintf("%s %.8s", e.Version, e.Commit)), e.SetUp))
 	}
 	for _, e := range c.Entries {
-		spoiled, warning := []string(nil), ""
+		spoiled := []string(nil)
+		warning := ""
 		for _, l := range c.Loads {
 			if o := e.Outcomes[l.Key]; e.failed(l) {
 				all = append(all, fmt.Sprintf("%s failed %s in %s", e.Name, l.Key, o.Failed))
 			} else if o != nil && len(o.Warnings) > 0 {
-				spoiled, warning = append(spoiled, l.Key), o.Warnings[0]
+				spoiled = append(spoiled, l.Key)
+				warning = o.Warnings[0]
 			}
 		}
 		if spoiled != nil {

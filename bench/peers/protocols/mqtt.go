@@ -63,7 +63,8 @@ func (m *MQTT) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	switch first {
 	case mqttPublish:
 		body.string()
-		id, properties := body.take(2), body.number(1)
+		id := body.take(2)
+		properties := body.number(1)
 		if !body.truncated && properties == 0 {
 			m.answer = [4]byte{mqttPublished, 2, id[0], id[1]}
 			e.Send(m.answer[:])
@@ -75,7 +76,8 @@ func (m *MQTT) Read(b []byte, e simclient.PeerHandler) (int, error) {
 			return n, e.Acked(m.acked - 1)
 		}
 	case mqttConnected:
-		if body.take(1); body.number(1) == 0 && !body.truncated {
+		body.take(1)
+		if body.number(1) == 0 && !body.truncated {
 			return n, nil
 		}
 	case mqttSubscribed:

@@ -40,7 +40,8 @@ type packetReader struct {
 
 func (r *packetReader) take(n int) (field []byte) {
 	if n < 0 || n > len(r.rest) {
-		r.rest, r.truncated = nil, true
+		r.rest = nil
+		r.truncated = true
 		return nil
 	}
 	field, r.rest = r.rest[:n], r.rest[n:]

@@ -49,7 +49,8 @@ func TestClients_MatchRecordedSessions(t *testing.T) {
 
 // play gives the client each frame of the server byte by byte, as a slow network would.
 func play(t *testing.T, client simclient.PeerProtocol, recording string) string {
-	l, sent := &transcript{}, uint64(0)
+	l := &transcript{}
+	sent := uint64(0)
 	l.Send(client.Hello())
 	for line := range strings.SplitSeq(recording, "\n") {
 		verb, quoted, _ := strings.Cut(line, " ")
@@ -60,7 +61,8 @@ func play(t *testing.T, client simclient.PeerProtocol, recording string) string 
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
 		}
-		if l.lines = append(l.lines, line); verb == "send" {
+		l.lines = append(l.lines, line)
+		if verb == "send" {
 			l.Send(client.AppendMessage(nil, sent, []byte(b)))
 			sent++
 			continue
@@ -107,7 +109,8 @@ func TestClients_RefusalIsNotAck(t *testing.T) {
 }
 
 func TestWuKong_ReordersWithoutHidingMessages(t *testing.T) {
-	w, l := &WuKong{}, &transcript{}
+	w := &WuKong{}
+	l := &transcript{}
 	w.Hello()
 	for _, text := range strings.Fields("a2 a1 b0 a2 a0 a1") {
 		if err := w.inOrder([]byte(text[:1]), number([]byte(text[1:])), []byte(text), l); err != nil {

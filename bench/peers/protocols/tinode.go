@@ -53,7 +53,8 @@ func (t *Tinode) message(b []byte, e simclient.PeerHandler) error {
 		return nil
 	}
 	const accepted, firstRefusal, stillLoading = 202, 300, 503
-	id, code := between(b, `{"ctrl":{"id":"`, `"`), number(between(b, `"code":`, `,`))
+	id := between(b, `{"ctrl":{"id":"`, `"`)
+	code := number(between(b, `"code":`, `,`))
 	switch {
 	case string(id) == "sub" && code == stillLoading: // The topic is still loading for another user.
 		t.attach(e)

@@ -89,7 +89,8 @@ func (w *WuKong) Read(b []byte, e simclient.PeerHandler) (int, error) {
 		body.take(1 + 4)      // channel type and expiry
 		name := body.string() // client ID from AppendMessage
 		id := body.take(wukongIDAndSeq)
-		if body.take(4); !body.truncated { // timestamp
+		body.take(4)
+		if !body.truncated { // timestamp
 			w.scratch = append(appendHead(w.scratch[:0], wukongReceived<<4, len(id)), id...) // Ack to prevent redelivery.
 			e.Send(w.scratch)
 			return n, w.inOrder(sender, number(name[bytes.LastIndexByte(name, '-')+1:]), body.rest, e)
@@ -97,11 +98,13 @@ func (w *WuKong) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	case wukongSent:
 		body.take(8) // server message ID
 		own := body.number(4)
-		if body.take(4); body.number(1) == wukongSuccess { // Skip the seq.
+		body.take(4)
+		if body.number(1) == wukongSuccess { // Skip the seq.
 			return n, e.Acked(own)
 		}
 	case wukongConnected:
-		if body.take(int(first&1) + wukongTimeBytes); body.number(1) == wukongSuccess { // Bit 0 indicates a version byte.
+		body.take(int(first&1) + wukongTimeBytes)
+		if body.number(1) == wukongSuccess { // Bit 0 indicates a version byte.
 			return n, e.Ready()
 		}
 	}

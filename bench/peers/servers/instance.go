@@ -46,10 +46,12 @@ type process struct {
 // when this program exits.
 func (inst *instance) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.SysProcAttr = inst.dir, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.Dir = inst.dir
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	// Give other Go servers the GOGC value that Kith uses, which saves Kith a sixth of its CPU time. The
 	// idle workload measures memory, where Go's default does better.
-	if cmd.Env = os.Environ(); !inst.Idle && os.Getenv("GOGC") == "" {
+	cmd.Env = os.Environ()
+	if !inst.Idle && os.Getenv("GOGC") == "" {
 		cmd.Env = append(cmd.Env, "GOGC=200")
 	}
 	return cmd

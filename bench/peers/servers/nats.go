@@ -23,7 +23,9 @@ func nats(synced bool) Kind {
 		Start: withInstance(func(ctx context.Context, s *instance) (clientConfig, error) { return startNATS(ctx, s, "2m", 1) }),
 	}
 	if synced {
-		k.Key, k.Name, k.Durable = "nats-sync", "NATS JetStream, synced", true
+		k.Key = "nats-sync"
+		k.Name = "NATS JetStream, synced"
+		k.Durable = true
 		k.SetUp = fmt.Sprintf("%d file-backed streams with `sync_interval: always`.", syncedStreams) + common
 		k.Start = withInstance(func(ctx context.Context, s *instance) (clientConfig, error) {
 			return startNATS(ctx, s, "always", syncedStreams)
@@ -42,7 +44,8 @@ func startNATS(ctx context.Context, s *instance, sync string, streams int) (clie
 	if err != nil {
 		return clientConfig{}, err
 	}
-	address, token := loopback(ports[0]), rand.Text()
+	address := loopback(ports[0])
+	token := rand.Text()
 	err = s.write("nats.conf", "listen: %q\nauthorization { token: %q }\njetstream { store_dir: %q, sync_interval: %q }\n", address, token, s.dir, sync)
 	if err == nil {
 		err = s.launch(s.command("nats-server", "--config", "nats.conf"))

@@ -94,7 +94,9 @@ func echo(program string, synced bool) Kind {
 		},
 	}
 	if synced {
-		k.Key, k.Name, k.Durable = "echo-sync", "bare echo, synced", true
+		k.Key = "echo-sync"
+		k.Name = "bare echo, synced"
+		k.Durable = true
 		k.SetUp = "The bare echo, which first appends the messages of each socket read to a file, and fsyncs it."
 	}
 	return k

@@ -48,7 +48,9 @@ func Start(t *testing.T, mount func(*httpapi.Server) error) *Server {
 	p, _ := policy.Profile("dev")
 	ratelimit.RequestsPerMinute.Set(&p, 60)
 	ratelimit.RequestBurst.Set(&p, Burst)
-	s, cfg, now := &Server{}, httpapi.DefaultConfig(), time.Now()
+	s := &Server{}
+	cfg := httpapi.DefaultConfig()
+	now := time.Now()
 	s.Answer(func(*entity.Call) entity.Result { return entity.Result{Err: entity.ErrInternal} })
 	cfg.Proxies = ratelimit.Proxies{netip.MustParsePrefix("127.0.0.1/32")}
 	s.Server, err = httpapi.New(cfg, httpapi.Deps{

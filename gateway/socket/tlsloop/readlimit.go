@@ -22,7 +22,8 @@ func (c *Conn) Read(b []byte) (int, error) {
 		if err := c.Handshake(); err != nil {
 			return 0, err
 		}
-		c.begun, c.transport.readBudget = true, maxControlBytes
+		c.begun = true
+		c.transport.readBudget = maxControlBytes
 	}
 	n, err := c.Conn.Read(b)
 	if n > 0 {

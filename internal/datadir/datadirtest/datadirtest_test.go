@@ -13,7 +13,8 @@ import (
 )
 
 func TestFind_SearchesEncryptedAndCompressedTables(t *testing.T) {
-	dir, canary := t.TempDir(), strings.Repeat("canary", 100)
+	dir := t.TempDir()
+	canary := strings.Repeat("canary", 100)
 	keyFile := filepath.Join(dir, defaultKeyFile)
 	must(t, keyring.MakeKeyFile(keyFile))
 	keys, err := keyring.Create(t.Context(), dir, keyring.Holders{Threshold: 1, ByName: map[string]keyring.Holder{"default": keyring.FileHolder(keyFile)}})

@@ -64,7 +64,8 @@ func answer(messages []llm.Message) iter.Seq[string] {
 		n, _ := strconv.Atoi(m[1]) // The regexp matched at most six digits.
 		return count(n)
 	}
-	text, tribes := Preface, recommended(messages)
+	text := Preface
+	tribes := recommended(messages)
 	switch found, results := sources(slices.Delete(slices.Clone(messages), asked, asked+1)), messages[asked+1:]; {
 	case len(found) > 0:
 		text += quote(found, question)
@@ -132,7 +133,8 @@ func quote(found []source, question string) string {
 	slices.SortStableFunc(found, func(a, b source) int { return cmp.Or(b.shared-a.shared, b.Number-a.Number) })
 	text := " These are the most recent messages:"
 	if found[0].shared > 0 {
-		text, found = " This is closest to your question:", slices.DeleteFunc(found, func(s source) bool { return s.shared == 0 })
+		text = " This is closest to your question:"
+		found = slices.DeleteFunc(found, func(s source) bool { return s.shared == 0 })
 	}
 	found = found[:min(len(found), maxQuotes)]
 	slices.SortFunc(found, func(a, b source) int { return a.Number - b.Number })

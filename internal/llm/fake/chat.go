@@ -38,8 +38,10 @@ func (s *Server) chat(ctx context.Context, w http.ResponseWriter, body []byte) {
 		refuse(w, http.StatusBadRequest, fault)
 		return
 	}
-	req.Model, req.MaxTokens = cmp.Or(req.Model, Model), cmp.Or(req.MaxCompletionTokens, req.MaxTokens)
-	calls, pieces := req.calls(), slices.Values([]string(nil))
+	req.Model = cmp.Or(req.Model, Model)
+	req.MaxTokens = cmp.Or(req.MaxCompletionTokens, req.MaxTokens)
+	calls := req.calls()
+	pieces := slices.Values([]string(nil))
 	if len(calls) == 0 {
 		pieces = answer(req.Messages)
 	}
@@ -49,7 +51,10 @@ func (s *Server) chat(ctx context.Context, w http.ResponseWriter, body []byte) {
 	}
 	req.MaxTokens = min(cmp.Or(req.MaxTokens, maxWholePieces), maxWholePieces)
 	var text strings.Builder
-	finish, usage := req.run(pieces, calls, func(piece string) bool { text.WriteString(piece); return true })
+	finish, usage := req.run(pieces, calls, func(piece string) bool {
+		text.WriteString(piece)
+		return true
+	})
 	message := object{"role": "assistant", "content": text.String(), "refusal": nil}
 	if len(calls) > 0 {
 		message["content"], message["tool_calls"] = nil, calls
@@ -91,11 +96,13 @@ func (req *chatRequest) violation() string {
 // run writes up to MaxTokens chunks, and returns the finish reason and usage. Each chunk and each word of
 // the prompt counts as one token.
 func (req *chatRequest) run(pieces iter.Seq[string], calls []llm.ToolCall, write func(string) bool) (finish string, usage object) {
-	asked, said := 0, len(calls)
+	asked := 0
+	said := len(calls)
 	for _, m := range req.Messages {
 		asked += len(strings.Fields(m.Content))
 	}
-	if finish = llm.FinishStop; len(calls) > 0 {
+	finish = llm.FinishStop
+	if len(calls) > 0 {
 		finish = llm.FinishTools
 	}
 	for piece := range pieces {
@@ -111,7 +118,8 @@ func (req *chatRequest) run(pieces iter.Seq[string], calls []llm.ToolCall, write
 func (s *Server) stream(ctx context.Context, w http.ResponseWriter, req *chatRequest, pieces iter.Seq[string], calls []llm.ToolCall) {
 	w.Header().Set("Content-Type", "text/event-stream; charset=utf-8")
 	head := fmt.Sprintf(`data: {"id":"chatcmpl-fake","object":"chat.completion.chunk","created":%d,"model":%s,`, created, encode(req.Model))
-	noUsage, control := "", http.NewResponseController(w)
+	noUsage := ""
+	control := http.NewResponseController(w)
 	if req.Options.Usage {
 		noUsage = `,"usage":null`
 	}
@@ -147,7 +155,8 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, req *chatReq
 
 // calls returns a call for each tool that is named in tool_choice or in the last user message.
 func (req *chatRequest) calls() (calls []llm.ToolCall) {
-	last, choice := req.Messages[len(req.Messages)-1], string(req.ToolChoice)
+	last := req.Messages[len(req.Messages)-1]
+	choice := string(req.ToolChoice)
 	if last.Role != "user" || choice == `"none"` {
 		return nil
 	}

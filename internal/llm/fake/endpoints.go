@@ -46,7 +46,8 @@ func embed(w http.ResponseWriter, body []byte) {
 		refuse(w, http.StatusBadRequest, "The body must be JSON with an input and a supported number of dimensions.")
 		return
 	}
-	data, tokens := []object{}, 0
+	data := []object{}
+	tokens := 0
 	for i, text := range req.Input {
 		var embedding any = vector(text, cmp.Or(req.Dimensions, dimensions))
 		if req.Format == "base64" {
@@ -61,7 +62,8 @@ func embed(w http.ResponseWriter, body []byte) {
 
 // vector returns a hashed bag-of-words embedding of text, normalized to unit length.
 func vector(text string, size int) []float32 {
-	v, all := make([]float32, size), words(text)
+	v := make([]float32, size)
+	all := words(text)
 	if len(all) == 0 {
 		all = []string{text}
 	}
@@ -86,9 +88,14 @@ func moderate(w http.ResponseWriter, body []byte) {
 	var results []object
 	for _, text := range req.Input {
 		has := func(category string) bool { return strings.Contains(text, "flag:"+category) }
-		flags, scores, types := object{}, object{}, object{}
+		flags := object{}
+		scores := object{}
+		types := object{}
 		for _, c := range categories {
-			if flags[c], scores[c], types[c] = has(c), 0, []string{"text"}; has(c) {
+			flags[c] = has(c)
+			scores[c] = 0
+			types[c] = []string{"text"}
+			if has(c) {
 				scores[c] = 1
 			}
 		}

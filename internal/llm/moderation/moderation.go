@@ -144,7 +144,8 @@ func (r *Reviewer) Forbids(text string, strict bool) bool {
 func (r *Reviewer) Answer(ctx context.Context, strict bool, produce func(write func(string) error) error, release func(string) error) (Verdict, error) {
 	p := r.begin(answer, strict, release)
 	err := produce(func(text string) error {
-		if p.write(text); p.err == nil {
+		p.write(text)
+		if p.err == nil {
 			p.advance(ctx)
 		}
 		return p.err
@@ -161,6 +162,7 @@ func (v Verdict) merge(other Verdict) Verdict {
 	if v.Category == "" || other.Blocked && !v.Blocked {
 		v.Category = other.Category
 	}
-	v.Blocked, v.SelfHarm = v.Blocked || other.Blocked, v.SelfHarm || other.SelfHarm
+	v.Blocked = v.Blocked || other.Blocked
+	v.SelfHarm = v.SelfHarm || other.SelfHarm
 	return v
 }

@@ -84,7 +84,8 @@ func stream(ctx context.Context, r *Reviewer, text string, size int) (shown stri
 		}
 		return nil
 	}, func(s string) error {
-		if out.WriteString(s); !utf8.ValidString(s) {
+		out.WriteString(s)
+		if !utf8.ValidString(s) {
 			return errors.New("half a character was released")
 		}
 		return nil
@@ -180,13 +181,17 @@ func TestQuestion_FindsPhraseAcrossBatches(t *testing.T) {
 }
 
 func TestAnswer_WithholdsLast200Characters(t *testing.T) {
-	shown, broken := "", errors.New("broken")
+	shown := ""
+	broken := errors.New("broken")
 	_, err := reviewer(t, Config{}).Answer(t.Context(), false, func(write func(string) error) error {
 		if err := write(strings.Repeat("ю", 250)); err != nil || shown != strings.Repeat("ю", 50) {
 			t.Errorf("got %v and showed %d characters, want 50", err, utf8.RuneCountInString(shown))
 		}
 		return broken
-	}, func(s string) error { shown += s; return nil })
+	}, func(s string) error {
+		shown += s
+		return nil
+	})
 	if !errors.Is(err, broken) || shown != strings.Repeat("ю", 250) {
 		t.Errorf("got %v and showed %d characters, want the model's error and 250", err, utf8.RuneCountInString(shown))
 	}

@@ -56,7 +56,8 @@ func (r *Reviewer) ask(ctx context.Context, q remoteRequest) (sum Verdict, err e
 		q.Text = rest[:runeStart(rest, maxRequestTextBytes)]
 		for _, remote := range r.remotes {
 			v, err := r.askWithRetry(ctx, remote, q)
-			if sum = sum.merge(v); err != nil || sum.Blocked {
+			sum = sum.merge(v)
+			if err != nil || sum.Blocked {
 				return sum, err
 			}
 		}
@@ -126,10 +127,12 @@ func (m moderator) review(ctx context.Context, q remoteRequest) (Verdict, error)
 	}
 	v := Verdict{SelfHarm: found["self-harm"]}
 	if v.SelfHarm && len(found) == 1 { // Users can discuss self-harm, but cannot ask for instructions.
-		v.Blocked, v.Category = q.Direction == answer || said.Categories["self-harm/instructions"], SelfHarm
+		v.Blocked = q.Direction == answer || said.Categories["self-harm/instructions"]
+		v.Category = SelfHarm
 		return v, nil
 	}
-	if v.Blocked = said.Flagged || len(found) > 0; v.Blocked {
+	v.Blocked = said.Flagged || len(found) > 0
+	if v.Blocked {
 		v.Category = "moderation"
 	}
 	for _, kind := range moderated {
@@ -174,7 +177,8 @@ func (w *webhook) review(ctx context.Context, q remoteRequest) (Verdict, error) 
 }
 
 func (w *webhook) post(ctx context.Context, q remoteRequest) ([]byte, error) {
-	now, kind := time.Now(), "assistant.review"
+	now := time.Now()
+	kind := "assistant.review"
 	if q.Direction == message {
 		kind = "content.review"
 	}

@@ -140,7 +140,8 @@ type partialMatch struct {
 
 // read consumes the normalized character r. at is its byte offset in the original text.
 func (m *phraseMatcher) read(r rune, at int) {
-	char, unspaced := isLetter(r), isUnspaced(r)
+	char := isLetter(r)
+	unspaced := isUnspaced(r)
 	if !char || unspaced {
 		m.endWord()
 	}
@@ -186,7 +187,8 @@ func (m *phraseMatcher) stepAs(a partialMatch, char rune, literal bool) {
 	if a.char == char && a.trieNode != m.root {
 		m.keep(a)
 	}
-	if a.trieNode = a.next[char]; a.trieNode != nil {
+	a.trieNode = a.next[char]
+	if a.trieNode != nil {
 		m.keep(a)
 		if a.literal {
 			m.found(a.begun)

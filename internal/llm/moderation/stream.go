@@ -57,11 +57,13 @@ func (s *textStream) write(text string) {
 	}
 	var room [4]rune
 	for i, written := range text {
-		at, counts := s.released+len(s.held)+i, false
+		at := s.released + len(s.held) + i
+		counts := false
 		for _, r := range appendPlain(room[:0], written) {
 			if r != ' ' || s.last != ' ' {
 				s.matcher.read(r, at)
-				s.last, counts = r, true
+				s.last = r
+				counts = true
 			}
 		}
 		if counts {
@@ -84,14 +86,16 @@ func (s *textStream) advance(ctx context.Context) {
 		return
 	}
 	s.reviewAndRelease(ctx, s.starts[chars]-s.released)
-	if s.starts = s.starts[chars:]; len(s.remotes) > 0 {
+	s.starts = s.starts[chars:]
+	if len(s.remotes) > 0 {
 		s.batch = min(2*s.batch, maxBatchChars)
 	}
 }
 
 // end reviews and releases all remaining text.
 func (s *textStream) end(ctx context.Context) {
-	if s.matcher.endWord(); s.err == nil && len(s.held) > 0 {
+	s.matcher.endWord()
+	if s.err == nil && len(s.held) > 0 {
 		s.reviewAndRelease(ctx, len(s.held))
 	}
 }
@@ -108,7 +112,8 @@ func (s *textStream) reviewAndRelease(ctx context.Context, bytes int) {
 	}
 	if s.err == nil {
 		s.err = s.release(string(s.held[:bytes]))
-		s.held, s.released = s.held[bytes:], s.released+bytes
+		s.held = s.held[bytes:]
+		s.released = s.released + bytes
 	}
 }
 
@@ -149,7 +154,8 @@ func (s *textStream) found(bans []*ruleAction) {
 }
 
 func (s *textStream) note(v Verdict) {
-	if s.verdict = s.verdict.merge(v); v.Blocked {
+	s.verdict = s.verdict.merge(v)
+	if v.Blocked {
 		s.err = errBlocked
 	}
 }

@@ -82,7 +82,8 @@ func (s *Server) runOnce(r *http.Request, h handler) reply {
 	if key == "" {
 		return h(r)
 	}
-	key, request := accountOf(r)+" "+key, r.URL.Path+"?"+r.Form.Encode()
+	key = accountOf(r) + " " + key
+	request := r.URL.Path + "?" + r.Form.Encode()
 	if saved, found := s.replies[key]; found {
 		if saved.request != request {
 			return failure(http.StatusBadRequest, "idempotency_error")
@@ -113,7 +114,8 @@ func (s *Server) withSession(prefix string, h func(*http.Request, *session) repl
 
 func (s *Server) createSession(r *http.Request) reply {
 	const price = "line_items[0][price_data]"
-	id, get := rand.Text(), r.Form.Get
+	id := rand.Text()
+	get := r.Form.Get
 	amount, err := strconv.ParseInt(get(price+"[unit_amount]"), 10, 64)
 	switch {
 	case err != nil || amount <= 0:
@@ -162,7 +164,8 @@ func settlePayment(r *http.Request, c *session) reply {
 	}
 	c.paymentStatus = "canceled"
 	if strings.HasSuffix(r.URL.Path, "/capture") {
-		c.paymentStatus, c.charges = "succeeded", 1
+		c.paymentStatus = "succeeded"
+		c.charges = 1
 	}
 	return ok(c.paymentJSON())
 }

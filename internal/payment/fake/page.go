@@ -73,7 +73,8 @@ func (s *Server) visit(r *http.Request) page {
 		return p
 	}
 	p.Paid = strings.ReplaceAll(r.Form.Get("card"), " ", "") == TestCard || p.HasCard && r.Form.Has("saved")
-	if p.Declined = !p.Paid; p.Declined {
+	p.Declined = !p.Paid
+	if p.Declined {
 		return p
 	}
 	if p.CanSave && r.Form.Has("save") {
@@ -95,14 +96,16 @@ func (s *Server) complete(c *session) {
 	case c.manualCapture:
 		c.paymentStatus = "requires_capture"
 	default:
-		c.paymentStatus, c.charges = "succeeded", 1
+		c.paymentStatus = "succeeded"
+		c.charges = 1
 	}
 	s.emit(c, "checkout.session.completed", c.sessionJSON())
 }
 
 // formatAmount formats an amount in Stripe's units. See https://docs.stripe.com/currencies.
 func formatAmount(amount int64, currency string) string {
-	switch currency = strings.ToUpper(currency); {
+	currency = strings.ToUpper(currency)
+	switch {
 	case slices.Contains(strings.Fields("BIF CLP DJF GNF JPY KMF KRW MGA PYG RWF VND VUV XAF XOF XPF"), currency):
 		return fmt.Sprintf("%d %s", amount, currency)
 	case slices.Contains(strings.Fields("BHD IQD JOD KWD LYD OMR TND"), currency):

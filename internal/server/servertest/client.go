@@ -116,7 +116,8 @@ func (s *Server) History(t *testing.T, conversation json.Number) map[uint64]stri
 		}
 		s.MustCall(t, "bob", "Messages.History", fmt.Sprintf(`{"conversation_id":%s,"after":%d}`, conversation, after), &page)
 		for _, e := range page.Events {
-			texts[e.Seq], after = e.Body.Content.Text.Text, e.Seq
+			texts[e.Seq] = e.Body.Content.Text.Text
+			after = e.Seq
 		}
 		more = page.More
 	}

@@ -79,7 +79,10 @@ func (api *API) admit(ctx context.Context, q *apiRequest, a *assistants.Assistan
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	checked := make(chan struct{})
-	u := &admittedRequest{Pipeline: pipeline, api: api, q: q, stop: func() { cancel(nil); <-checked }}
+	u := &admittedRequest{Pipeline: pipeline, api: api, q: q, stop: func() {
+		cancel(nil)
+		<-checked
+	}}
 	go func() { // Exits when stop is called or the request is canceled.
 		defer close(checked)
 		for tick := time.Tick(checkEvery); ; {
@@ -119,7 +122,8 @@ func (a *admittedRequest) checkAllowed() error {
 // review moderates text, and returns an error if it must not be sent to the model.
 func (a *admittedRequest) review(ctx context.Context, text string) error {
 	ending, err := a.Review(ctx, text, nil) // No precondition is needed: the periodic checks cancel ctx.
-	if a.Outcome.Ending = ending; ending != 0 {
+	a.Outcome.Ending = ending
+	if ending != 0 {
 		return cmp.Or(refusals[ending], refusals[pb.Generated_REFUSED])
 	}
 	return err
@@ -157,7 +161,8 @@ func (a *admittedRequest) complete(err error) error {
 	ending, _ := a.Ending(moderation.Verdict{}, llm.Result{}, err) // Unrecognized errors are recorded as STOPPED below.
 	if failure, ok := errors.AsType[*llm.ProviderError](err); ok {
 		a.api.Log.Warn("model request failed", "assistant", a.Assistant.Item.UserId, "error", failure)
-		ending, err = pb.Generated_FAILED, providerError(failure)
+		ending = pb.Generated_FAILED
+		err = providerError(failure)
 	} else if refusals[ending] != nil {
 		err = refusals[ending]
 	}
@@ -172,7 +177,9 @@ func providerError(f *llm.ProviderError) error {
 	e := &apiError{Status: http.StatusBadGateway, Code: "model_failed", Err: errAIModelFailed, RetryAfter: f.RetryAfter, Final: !f.Transient}
 	switch f.Status {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
-		e.Status, e.Code, e.Err = http.StatusBadRequest, "model_refused", errAIModelRejected
+		e.Status = http.StatusBadRequest
+		e.Code = "model_refused"
+		e.Err = errAIModelRejected
 	case http.StatusTooManyRequests:
 		e.Status, e.Code, e.Err = http.StatusServiceUnavailable, entity.Overloaded.String(), errAIModelOverloaded
 	}

@@ -55,7 +55,8 @@ func (api *API) serveChat(ctx context.Context, q *apiRequest) (any, error) {
 		c.toolRunner = newToolRunner(u, req.KithTools)
 	}
 	err = c.answer(ctx)
-	if u.texts.Question = req.question(); len(u.Receipt.Grants) == 0 && c.finish != llm.FinishFiltered {
+	u.texts.Question = req.question()
+	if len(u.Receipt.Grants) == 0 && c.finish != llm.FinishFiltered {
 		u.texts.Answer = c.text.String()
 	}
 	if err = u.complete(err); err != nil { // Complete before responding, so that the client's next request does not see this one as pending.
@@ -80,9 +81,11 @@ func (c *chat) answer(ctx context.Context) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case ending == pb.Generated_BLOCKED, ending == pb.Generated_SELF_HARM:
-		c.Outcome.Ending, c.finish = ending, llm.FinishFiltered
+		c.Outcome.Ending = ending
+		c.finish = llm.FinishFiltered
 	case errors.Is(err, llm.ErrTooLarge), errors.Is(err, llm.ErrTooLong), err == nil && c.finish == llm.FinishLength:
-		c.Outcome.Ending, c.finish = ending, llm.FinishLength
+		c.Outcome.Ending = ending
+		c.finish = llm.FinishLength
 	case err != nil:
 		return err
 	}
@@ -166,7 +169,8 @@ func (c *chat) runToolLoop(ctx context.Context, write func(string) error) error 
 			said.WriteString(text)
 			return c.writeLimited(text, write)
 		})
-		switch c.finish = result.Finish; {
+		c.finish = result.Finish
+		switch {
 		case err != nil, c.finish != llm.FinishTools:
 			return err
 		case len(c.req.Tools) > 0:
@@ -190,7 +194,8 @@ func (c *chat) runToolLoop(ctx context.Context, write func(string) error) error 
 // prompt builds the first request to the model, with the operator's instructions before the caller's
 // messages.
 func (c *chat) prompt() llm.Request {
-	req, config := c.req.Request, c.Assistant.Config
+	req := c.req.Request
+	config := c.Assistant.Config
 	if config.MaxTokens > 0 {
 		req.MaxTokens = min(cmp.Or(req.MaxTokens, config.MaxTokens), config.MaxTokens)
 	}
@@ -210,7 +215,8 @@ func (c *chat) prompt() llm.Request {
 	if c.toolRunner != nil {
 		rules += "\n\n" + fmt.Sprintf(toolRules, assistants.FormatTime(c.created*1000))
 	}
-	if rules = strings.TrimSpace(rules); rules != "" {
+	rules = strings.TrimSpace(rules)
+	if rules != "" {
 		req.Messages = slices.Concat([]llm.Message{{Role: "system", Content: rules}}, req.Messages)
 	}
 	return req
@@ -233,7 +239,8 @@ func (c *chat) release(ctx context.Context, text string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if c.text.WriteString(text); !c.req.Stream {
+	c.text.WriteString(text)
+	if !c.req.Stream {
 		return nil
 	}
 	if len(c.Receipt.Grants) > 0 {
@@ -250,10 +257,12 @@ func (c *chat) head(kind string) object {
 
 func (c *chat) chunk(delta object, finish any) object {
 	if !c.begun {
-		c.begun, delta["role"] = true, "assistant"
+		c.begun = true
+		delta["role"] = "assistant"
 	}
 	chunk := c.head("chat.completion.chunk")
-	if chunk["choices"] = []object{{"index": 0, "delta": delta, "logprobs": nil, "finish_reason": finish}}; c.req.Options.Usage {
+	chunk["choices"] = []object{{"index": 0, "delta": delta, "logprobs": nil, "finish_reason": finish}}
+	if c.req.Options.Usage {
 		chunk["usage"] = nil
 	}
 	return chunk
@@ -297,7 +306,8 @@ func (c *chat) fullResponse() object {
 
 // withKithFields adds kith_receipt and, if needed, kith_care to a response or a final chunk.
 func (c *chat) withKithFields(last object) object {
-	if last["kith_receipt"] = c.receipt(); c.Care {
+	last["kith_receipt"] = c.receipt()
+	if c.Care {
 		last["kith_care"] = help
 	}
 	return last

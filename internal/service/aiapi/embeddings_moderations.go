@@ -126,9 +126,13 @@ func (api *API) serveModerations(ctx context.Context, q *apiRequest) (_ any, err
 // moderationResult formats v as an OpenAI moderation result, adding the tenant's custom category if one
 // matched. Scores are always 0 or 1, because rules do not produce probabilities.
 func moderationResult(v moderation.Verdict) object {
-	flags, scores, types := object{}, object{}, object{}
+	flags := object{}
+	scores := object{}
+	types := object{}
 	set := func(category string, is bool, score int) {
-		flags[category], scores[category], types[category] = is, score, []string{"text"}
+		flags[category] = is
+		scores[category] = score
+		types[category] = []string{"text"}
 	}
 	for _, c := range categories {
 		set(c, false, 0)

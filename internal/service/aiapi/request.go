@@ -139,10 +139,12 @@ func parseChat(body []byte) (*chatRequest, error) {
 		}
 	}
 	if len(r.Tools)+len(r.KithTools) == 0 {
-		r.ToolChoice, r.ParallelToolCalls = nil, nil
+		r.ToolChoice = nil
+		r.ParallelToolCalls = nil
 	}
 	for _, m := range r.Messages {
-		if m.Message.Content = string(m.Content); m.Role == "developer" {
+		m.Message.Content = string(m.Content)
+		if m.Role == "developer" {
 			m.Role = "system" // Few providers support the newer "developer" role.
 		}
 		r.Request.Messages = append(r.Request.Messages, m.Message)

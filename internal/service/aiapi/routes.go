@@ -125,7 +125,8 @@ func (api *API) serve(h *httpapi.Server, x *httpapi.Exchange, answer endpoint) *
 		x.Ctx.SetBodyStream(es, -1)
 		return nil
 	}
-	if es.stop(); p != nil {
+	es.stop()
+	if p != nil {
 		return p
 	}
 	body, err := json.Marshal(reply)
@@ -165,7 +166,8 @@ func problemOf(err error) *httpapi.Problem {
 	case errors.As(err, &e):
 		p := httpapi.NewProblem(e.Status, e.Err)
 		p.Code = cmp.Or(e.Code, p.Code)
-		p.RetryAfter, p.Extra = e.RetryAfter, e
+		p.RetryAfter = e.RetryAfter
+		p.Extra = e
 		return p
 	}
 	return httpapi.ProblemOf(err)

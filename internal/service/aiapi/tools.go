@@ -136,7 +136,8 @@ func (r *toolRunner) runCall(n int, call llm.FunctionCall) (string, error) {
 	case r.bytesLeft <= 0:
 		return note("You have read as much as one answer may."), nil
 	}
-	r.tools, r.cut = appendNew(r.tools, call.Name), false
+	r.tools = appendNew(r.tools, call.Name)
+	r.cut = false
 	lines, err := toolNamed(call.Name).run(r, args)
 	if hasStatus(err, http.StatusBadRequest, http.StatusRequestEntityTooLarge) {
 		return note("The arguments were refused: " + err.Error()), nil
@@ -161,7 +162,8 @@ func (r *toolRunner) encodeResults(lines []resultItem) string {
 		}
 		out = append(append(out, encoded...), '\n')
 		r.Receipt.Grants = appendNew(r.Receipt.Grants, l.grant)
-		if r.Cite(l.Quote); l.Person != "" {
+		r.Cite(l.Quote)
+		if l.Person != "" {
 			r.RecordDataKind(pb.AnswerReceipt_NAMES)
 		}
 	}
@@ -195,7 +197,9 @@ func (r *toolRunner) each(args arguments, of func(grantedRange) ([]resultItem, e
 		}
 		for _, l := range lines {
 			if k := (key{l.Where.GetConversationId(), l.Where.GetSeq(), l.order}); l.Where == nil || !seen[k] {
-				l.Dialog, l.grant, seen[k] = w.dialog, w.grant.Id, true
+				l.Dialog = w.dialog
+				l.grant = w.grant.Id
+				seen[k] = true
 				all = append(all, l)
 			}
 		}
@@ -208,7 +212,9 @@ func (r *toolRunner) each(args arguments, of func(grantedRange) ([]resultItem, e
 func (r *toolRunner) read(w grantedRange, seqs []uint64) (*pb.ReadPassagesResponse, error) {
 	req := &pb.ReadPassagesRequest{ConversationId: w.conversation, Seqs: seqs, Bytes: maxResultBytes, Max: maxRead}
 	if len(seqs) == 0 {
-		req.Since, req.Before, req.Seqs = w.since, w.before, w.seqs
+		req.Since = w.since
+		req.Before = w.before
+		req.Seqs = w.seqs
 	}
 	read, err := r.Read(req)
 	if err != nil {
@@ -275,7 +281,9 @@ func (r *toolRunner) readPages(w grantedRange, page func(cursor string) (seqs []
 		if err != nil {
 			return nil, err
 		}
-		if lines, cursor = append(lines, r.quote(w, read)...), next; cursor == "" {
+		lines = append(lines, r.quote(w, read)...)
+		cursor = next
+		if cursor == "" {
 			return lines, nil
 		}
 	}
@@ -297,11 +305,14 @@ func (r *toolRunner) dialogs(arguments) ([]resultItem, error) {
 		}
 		l := resultItem{Quote: assistants.Quote{Chat: read.Name}}
 		for _, p := range read.Passages {
-			if l.order = min(l.order, -p.At); read.Name == "" && !p.Own {
+			l.order = min(l.order, -p.At)
+			if read.Name == "" && !p.Own {
 				l.Person = p.From
 			}
 		}
-		if l.At, listed[w.dialog] = assistants.FormatTime(-l.order), true; w.seqs != nil || w.before != 0 { // The grant excludes newer messages, so omit the unread count.
+		l.At = assistants.FormatTime(-l.order)
+		listed[w.dialog] = true
+		if w.seqs != nil || w.before != 0 { // The grant excludes newer messages, so omit the unread count.
 			return []resultItem{l}, nil
 		}
 		summary, err := assistants.Call[*pb.DialogSummaryResponse](r.As, &pb.DialogSummaryRequest{ConversationId: w.conversation, Count: true})
@@ -318,7 +329,8 @@ func (r *toolRunner) events(args arguments) ([]resultItem, error) {
 		posts, err := r.readPages(w, func(cursor string) (seqs []uint64, next string, _ error) {
 			page, err := assistants.Call[*pb.ListMeetupsResponse](r.As, &pb.ListMeetupsRequest{ConversationId: w.conversation, Limit: pageFound, Once: true, Cursor: cursor})
 			for _, g := range page.GetMeetups() {
-				dates[g.Seq], seqs = g, append(seqs, g.Seq)
+				dates[g.Seq] = g
+				seqs = append(seqs, g.Seq)
 			}
 			return seqs, page.GetCursor(), err
 		})
@@ -346,7 +358,8 @@ func (r *toolRunner) people(args arguments) ([]resultItem, error) {
 			}
 			at := slices.IndexFunc(lines, func(l resultItem) bool { return l.Person == p.From })
 			if at < 0 {
-				at, lines = len(lines), append(lines, resultItem{Quote: assistants.Quote{Chat: read.Name}, Person: p.From})
+				at = len(lines)
+				lines = append(lines, resultItem{Quote: assistants.Quote{Chat: read.Name}, Person: p.From})
 			}
 			lines[at].Messages, lines[at].order = lines[at].Messages+1, min(lines[at].order, -p.At)
 			lines[at].At = assistants.FormatTime(-lines[at].order)

@@ -52,7 +52,8 @@ func (a *app) item() *pb.AppItem {
 		Plan: t.Plan, Billing: a.row.Billing.GetState(), PaidUntil: a.row.Billing.GetPaidUntil(),
 	}
 	if t.State == "suspended" {
-		item.Suspended, item.DeleteAt = true, t.DeleteAt.UnixMilli()
+		item.Suspended = true
+		item.DeleteAt = t.DeleteAt.UnixMilli()
 	}
 	return item
 }

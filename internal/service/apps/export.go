@@ -196,7 +196,10 @@ func eachPage[Page proto.Message](w *archive, as entity.Caller, req proto.Messag
 			return err
 		}
 		var page Page
-		if err := w.Admin.Retry(func() (err error) { page, err = call[Page](w.Service, as, proto.Clone(req)); return err }); err != nil {
+		if err := w.Admin.Retry(func() (err error) {
+			page, err = call[Page](w.Service, as, proto.Clone(req))
+			return err
+		}); err != nil {
 			return ignoreGone(err)
 		}
 		more = moveCursor(page.ProtoReflect(), req.ProtoReflect())

@@ -55,7 +55,8 @@ func (a *app) refresh() error {
 		if err != nil {
 			return err
 		}
-		if *a = *current; a.duePlan() == a.tenant.Plan {
+		*a = *current
+		if a.duePlan() == a.tenant.Plan {
 			return fetchErr
 		}
 		if _, err := a.Admin.Set(portalActor, httpapi.SetTenantRequest{Tenant: a.row.Tenant, Settings: map[string]string{"plan": a.duePlan()}}); err != nil {

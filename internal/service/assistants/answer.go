@@ -69,7 +69,8 @@ func (a *answer) run(ctx context.Context) {
 				workgroup.Sleep(ctx, min(max(failure.RetryAfter, retryPause*time.Duration(a.begun.Attempt)), longestPause))
 				continue
 			}
-			ending, err = pb.Generated_FAILED, nil
+			ending = pb.Generated_FAILED
+			err = nil
 		}
 		if err == nil {
 			err = a.write(ctx, ending)
@@ -95,7 +96,11 @@ func (a *answer) begin(ctx context.Context) bool {
 	if err != nil || begun.Attempt == 0 {
 		return false
 	}
-	a.begun, a.passedOwn, a.picks, a.written, a.offset = begun, nil, nil, 0, 0
+	a.begun = begun
+	a.passedOwn = nil
+	a.picks = nil
+	a.written = 0
+	a.offset = 0
 	a.text.Reset()
 	if assistant := a.w.Assistant(a.in.Tenant, begun.Assistant); a.Pipeline == nil && assistant != nil {
 		asker := entity.UserCaller(a.in.Tenant, begun.Asker, "")
@@ -240,7 +245,8 @@ func (a *answer) reviewOwn(ctx context.Context, own []string) (pb.Generated_Endi
 func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Generated_Ending, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	pieces, carried := make(chan string), make(chan error, 1)
+	pieces := make(chan string)
+	carried := make(chan error, 1)
 	go func() { // Exits when pieces is closed.
 		err := a.w.workers.Try(func() error { return a.flushPeriodically(ctx, pieces) })
 		cancel(err)
@@ -249,7 +255,8 @@ func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Gen
 	defer func() {
 		close(pieces)
 		if failed := <-carried; failed != nil {
-			ending, err = 0, failed
+			ending = 0
+			err = failed
 		}
 	}()
 	var result llm.Result
@@ -300,7 +307,8 @@ func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 	}
 	for last := false; !last; {
 		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: entity.Truncate(a.text.String()[a.written:], pieceBytes)}
-		if last = a.written+len(req.Text) == a.text.Len(); last && ending != pb.Generated_ENDING_UNSPECIFIED {
+		last = a.written+len(req.Text) == a.text.Len()
+		if last && ending != pb.Generated_ENDING_UNSPECIFIED {
 			req.Ending, ctx = ending, a.w.workers.Context() // The AnswerEnded event could cancel ctx before the reply arrives.
 		}
 		if err := a.tell(ctx, req); err != nil {
@@ -312,7 +320,10 @@ func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 }
 
 func (a *answer) tell(ctx context.Context, req *pb.WriteAnswerRequest) error {
-	req.ConversationId, req.Question, req.Attempt, req.Care = a.in.ID, a.question, a.begun.Attempt, a.Care
+	req.ConversationId = a.in.ID
+	req.Question = a.question
+	req.Attempt = a.begun.Attempt
+	req.Care = a.Care
 	resp, err := call[*pb.WriteAnswerResponse](ctx, a.w, entity.Caller{Tenant: a.in.Tenant}, req)
 	if err == nil && resp.Over {
 		return errOver
@@ -327,13 +338,15 @@ func (a *answer) complete() {
 	}
 	if a.Outcome.Ending == 0 { // Fetch the ending from the conversation. If the answer is still open, it will be retried.
 		said, _ := call[*pb.AnswerEndingResponse](a.w.workers.Context(), a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
-		if a.Outcome.Ending = said.GetEnding(); a.Outcome.Ending == 0 {
+		a.Outcome.Ending = said.GetEnding()
+		if a.Outcome.Ending == 0 {
 			return
 		}
 	}
 	var texts *pb.UseTexts
 	if a.asked != nil && !a.asked.Ephemeral {
-		if texts = (&pb.UseTexts{Question: a.asked.Question}); !a.quotesOthers && a.Outcome.Ending <= pb.Generated_FAILED {
+		texts = (&pb.UseTexts{Question: a.asked.Question})
+		if !a.quotesOthers && a.Outcome.Ending <= pb.Generated_FAILED {
 			texts.Answer = entity.Truncate(a.text.String(), pieceBytes)
 		}
 	}

@@ -71,12 +71,15 @@ func (pl *Pipeline) clearReceipt() {
 // Admit charges the question to the user's quota and creates its usage record. It returns a nonzero ending
 // if the question is rejected. If the question is admitted, the caller must eventually call Complete.
 func (pl *Pipeline) Admit(req *pb.AdmitQuestionRequest) (refusal pb.Generated_Ending, _ error) {
-	req.Assistant, req.ServerStartedAt = pl.Assistant.Item.UserId, pl.w.startedAt
+	req.Assistant = pl.Assistant.Item.UserId
+	req.ServerStartedAt = pl.w.startedAt
 	admitted, err := Call[*pb.AdmitQuestionResponse](pl.As, req)
 	if err != nil {
 		return 0, err
 	}
-	pl.use, pl.Strict, pl.Grants = admitted.Use, admitted.Strict, admitted.Grants
+	pl.use = admitted.Use
+	pl.Strict = admitted.Strict
+	pl.Grants = admitted.Grants
 	return admitted.Refusal, nil
 }
 
@@ -85,7 +88,8 @@ func (pl *Pipeline) Admit(req *pb.AdmitQuestionRequest) (refusal pb.Generated_En
 // moderation.Reviewer.WithPrecondition.
 func (pl *Pipeline) Review(ctx context.Context, text string, still func() error) (pb.Generated_Ending, error) {
 	verdict, err := pl.Reviewer.WithPrecondition(still).Question(ctx, text, pl.Strict)
-	if pl.Care = pl.Care || verdict.SelfHarm; !verdict.Blocked && err == nil {
+	pl.Care = pl.Care || verdict.SelfHarm
+	if !verdict.Blocked && err == nil {
 		return 0, nil
 	}
 	return pl.Ending(verdict, llm.Result{}, err)

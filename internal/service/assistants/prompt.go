@@ -60,7 +60,9 @@ func (a *answer) buildPrompt(history *pb.AssistantHistoryResponse) (*prompt, err
 	room := p.Assistant.Context()
 	for i, req := range reads {
 		share := func(left int) uint32 { return uint32(max(1, left/(len(reads)-i))) } // Unused budget carries over to later reads.
-		req.ForAll, req.Bytes, req.Max = a.begun.InGroup, share(room), share(maxSources-len(p.Receipt.Sources))
+		req.ForAll = a.begun.InGroup
+		req.Bytes = share(room)
+		req.Max = share(maxSources - len(p.Receipt.Sources))
 		switch read, err := p.Read(req); {
 		case err == nil:
 			room -= p.quote(req.ConversationId, read)
@@ -95,17 +97,20 @@ func (p *prompt) describe(g *pb.Grant) error {
 func (p *prompt) quote(in uint64, read *pb.ReadPassagesResponse) (bytes int) {
 	leaveOut(read, func(m *pb.Passage) bool { return m.Own && p.passedOwn != nil && !p.passedOwn[m.Text] })
 	r := p.Receipt
-	r.LeftOut, r.Partial = r.LeftOut+read.LeftOut, r.Partial || read.Partial
+	r.LeftOut = r.LeftOut + read.LeftOut
+	r.Partial = r.Partial || read.Partial
 	for _, m := range read.Passages {
 		q := QuoteOf(in, read.Name, m)
-		if p.SourceNumber(&q); q.Source <= len(r.Sources) {
+		p.SourceNumber(&q)
+		if q.Source <= len(r.Sources) {
 			continue
 		}
 		p.Cite(q)
 		p.repeats(m.Authors)
 		q.From = cmp.Or(q.From, "somebody")
 		p.add(pb.AnswerReceipt_MESSAGES, q)
-		if bytes += len(m.Text); m.Own {
+		bytes += len(m.Text)
+		if m.Own {
 			p.own = append(p.own, m.Text)
 		}
 	}
@@ -117,7 +122,8 @@ func (p *prompt) quote(in uint64, read *pb.ReadPassagesResponse) (bytes int) {
 func (p *prompt) addHistory() {
 	for _, turn := range p.history.Turns {
 		if !slices.ContainsFunc(turn.Grants, func(id uint64) bool { return !slices.Contains(p.Receipt.Grants, id) }) {
-			p.turns, p.Receipt.Forwarded = append(p.turns, turn), p.Receipt.Forwarded || turn.Forwarded
+			p.turns = append(p.turns, turn)
+			p.Receipt.Forwarded = p.Receipt.Forwarded || turn.Forwarded
 			p.RecordDataKind(pb.AnswerReceipt_TALK)
 			p.repeats(turn.Authors)
 		}

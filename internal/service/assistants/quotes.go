@@ -38,7 +38,8 @@ type occurrence struct {
 // QuoteOf converts a passage to a Quote, given the ID and name of its conversation.
 func QuoteOf(in uint64, name string, p *pb.Passage) Quote {
 	q := Quote{Chat: name, From: p.From, Asker: p.Own, At: FormatTime(p.At), Text: p.Text, Zone: p.Zone, Where: &pb.AnswerSource{ConversationId: in, Seq: p.Seq}}
-	if q.IsComment = p.Thread != 0; q.IsComment {
+	q.IsComment = p.Thread != 0
+	if q.IsComment {
 		q.Where = &pb.AnswerSource{ConversationId: p.Thread, Seq: p.Seq, ParentId: in, Post: p.Post}
 	}
 	for _, d := range p.Dates {
@@ -63,7 +64,8 @@ func ReadsOf(g *pb.Grant) (reads []*pb.ReadPassagesRequest) {
 	for _, m := range g.Messages {
 		i := slices.IndexFunc(reads, func(r *pb.ReadPassagesRequest) bool { return r.ConversationId == m.ConversationId })
 		if i < 0 {
-			i, reads = len(reads), append(reads, &pb.ReadPassagesRequest{ConversationId: m.ConversationId})
+			i = len(reads)
+			reads = append(reads, &pb.ReadPassagesRequest{ConversationId: m.ConversationId})
 		}
 		reads[i].Seqs = append(reads[i].Seqs, m.Seq)
 	}
@@ -116,8 +118,11 @@ func (pl *Pipeline) unlessForbidden(name string) string {
 }
 
 func (pl *Pipeline) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
-	rest, bytes := req.CloneVT(), bytesOf(posts.Passages)
-	rest.Comments, rest.Bytes, rest.Max = true, max(1, req.Bytes/2, req.Bytes-bytes), max(1, req.Max/2, req.Max-uint32(len(posts.Passages)))
+	rest := req.CloneVT()
+	bytes := bytesOf(posts.Passages)
+	rest.Comments = true
+	rest.Bytes = max(1, req.Bytes/2, req.Bytes-bytes)
+	rest.Max = max(1, req.Max/2, req.Max-uint32(len(posts.Passages)))
 	comments, err := Call[*pb.ReadPassagesResponse](pl.As, rest)
 	if err != nil {
 		return err
@@ -125,10 +130,13 @@ func (pl *Pipeline) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassa
 	bytes += bytesOf(comments.Passages)
 	for len(posts.Passages) > 0 && (bytes > req.Bytes || len(posts.Passages)+len(comments.Passages) > int(req.Max)) {
 		bytes -= bytesOf(posts.Passages[:1])
-		posts.Passages, posts.Partial = posts.Passages[1:], true
+		posts.Passages = posts.Passages[1:]
+		posts.Partial = true
 	}
-	posts.Passages, posts.Name = append(posts.Passages, comments.Passages...), cmp.Or(posts.Name, comments.Name)
-	posts.LeftOut, posts.Partial = posts.LeftOut+comments.LeftOut, posts.Partial || comments.Partial
+	posts.Passages = append(posts.Passages, comments.Passages...)
+	posts.Name = cmp.Or(posts.Name, comments.Name)
+	posts.LeftOut = posts.LeftOut + comments.LeftOut
+	posts.Partial = posts.Partial || comments.Partial
 	return nil
 }
 
@@ -162,7 +170,8 @@ func (pl *Pipeline) Cite(q Quote) {
 	if q.Source > len(pl.Receipt.Sources) {
 		pl.Receipt.Sources = append(pl.Receipt.Sources, q.Where)
 	}
-	if pl.RecordDataKind(pb.AnswerReceipt_MESSAGES); q.From != "" || strings.Contains(q.Text, "@") {
+	pl.RecordDataKind(pb.AnswerReceipt_MESSAGES)
+	if q.From != "" || strings.Contains(q.Text, "@") {
 		pl.RecordDataKind(pb.AnswerReceipt_NAMES)
 	}
 }

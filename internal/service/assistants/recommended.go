@@ -71,7 +71,8 @@ func (p *prompt) readsOfRecommended() []*pb.ReadPassagesRequest {
 // not mentioned.
 func (p *prompt) nameRecommended() {
 	for _, r := range p.recommended {
-		if r.Source = p.sourceOf(r.where.ConversationId, r.where.Seq); r.Source > 0 {
+		r.Source = p.sourceOf(r.where.ConversationId, r.where.Seq)
+		if r.Source > 0 {
 			p.add(pb.AnswerReceipt_RECOMMENDATIONS, r)
 		}
 	}

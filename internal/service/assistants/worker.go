@@ -175,7 +175,8 @@ func (w *Worker) newReviewer(t *tenancy.Tenant, old *reviewer) *reviewer {
 	if old != nil && reflect.DeepEqual(old.config, r.config) {
 		return old
 	}
-	if r.Reviewer, r.err = moderation.New(r.config, w.deps.Pool, limiter.Party{Tenant: t.Number}); r.err != nil {
+	r.Reviewer, r.err = moderation.New(r.config, w.deps.Pool, limiter.Party{Tenant: t.Number})
+	if r.err != nil {
 		r.Reviewer = moderation.Unavailable(r.err)
 	}
 	return r
@@ -250,7 +251,8 @@ func (w *Worker) drop(in entity.Ref, question uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.answers[in][question]()
-	if delete(w.answers[in], question); len(w.answers[in]) == 0 {
+	delete(w.answers[in], question)
+	if len(w.answers[in]) == 0 {
 		delete(w.answers, in)
 	}
 	w.metrics.open.Dec()

@@ -17,7 +17,8 @@ func TestAcquire_FewUsersCannotHoldAllStreams(t *testing.T) {
 			for range times {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 				if leave, err := a.Acquire(ctx, limiter.Party{Tenant: 1, Account: 1 + person}); err == nil {
-					entered, leaves = entered+1, append(leaves, leave)
+					entered = entered + 1
+					leaves = append(leaves, leave)
 				}
 				cancel()
 			}

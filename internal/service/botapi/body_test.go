@@ -97,7 +97,8 @@ func TestForm_LimitsJSON(t *testing.T) {
 	}
 	for range maxOwnerBlocks {
 		f, err := read(3, "application/json", large)
-		if f.close(); err != nil {
+		f.close()
+		if err != nil {
 			t.Fatalf("another owner's sequential request: %v", err)
 		}
 	}

@@ -38,8 +38,10 @@ func getChat(r *request, p *chatParams) (*ChatFullInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	info.Description, info.SlowModeDelay = group.Announcement, group.SlowModeSeconds
-	info.JoinByRequest, info.HasVisibleHistory = group.JoinRule == pb.JoinRule_BY_REQUEST, !group.HistoryHidden
+	info.Description = group.Announcement
+	info.SlowModeDelay = group.SlowModeSeconds
+	info.JoinByRequest = group.JoinRule == pb.JoinRule_BY_REQUEST
+	info.HasVisibleHistory = !group.HistoryHidden
 	if chat.Type == pb.Conversation_GROUP {
 		info.Permissions = renderPermissions(conversation.RankRights(group.Permissions, pb.Role_MEMBER))
 	}

@@ -181,7 +181,8 @@ func problemOf(err error) *httpapi.Problem {
 	if native, ok := errors.AsType[*entity.Error](err); ok {
 		p = httpapi.NewProblem(e.code, native) // The log shows the native reason.
 	}
-	p.Extra, p.RetryAfter = e, time.Duration(e.retryAfter)*time.Second
+	p.Extra = e
+	p.RetryAfter = time.Duration(e.retryAfter) * time.Second
 	return p
 }
 

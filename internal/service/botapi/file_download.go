@@ -146,7 +146,8 @@ func getUserProfilePhotos(r *request, p *getUserProfilePhotosParams) (*UserProfi
 	case err != nil:
 		return nil, err
 	}
-	if out.TotalCount = 1; p.Offset <= 0 {
+	out.TotalCount = 1
+	if p.Offset <= 0 {
 		photo := &pb.Image{Media: &pb.Media{Ref: ref, Bytes: found.Metadata.Bytes}, Width: found.Metadata.Width, Height: found.Metadata.Height}
 		out.Photos = append(out.Photos, r.photoSizes(fileID{user: owner.Number}, photo))
 	}

@@ -40,7 +40,8 @@ func (r *request) parseFileID(text string) (fileID, error) {
 	if err != nil || len(raw) <= fileMACBytes || !hmac.Equal(raw[:fileMACBytes], r.fileMAC(raw[fileMACBytes:])) {
 		return fileID{}, errInvalidFileID
 	}
-	id, rest := fileID{size: files.Size(raw[fileMACBytes])}, raw[fileMACBytes+1:]
+	id := fileID{size: files.Size(raw[fileMACBytes])}
+	rest := raw[fileMACBytes+1:]
 	for _, field := range []*uint64{&id.conversation, &id.seq, &id.user} {
 		value, n := binary.Uvarint(rest)
 		*field, rest = value, rest[n:]

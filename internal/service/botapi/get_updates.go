@@ -119,7 +119,8 @@ func (r *request) nextUpdates(limit int) ([]*Update, error) {
 			return []*Update{}, nil
 		}
 		updates, err := r.prepareUpdates(queue.Updates)
-		if updates = slices.DeleteFunc(updates, func(u *Update) bool { return u == nil }); err != nil || len(updates) > 0 {
+		updates = slices.DeleteFunc(updates, func(u *Update) bool { return u == nil })
+		if err != nil || len(updates) > 0 {
 			return updates, err
 		}
 	}

@@ -59,7 +59,8 @@ func answerInlineQuery(r *request, p *answerInlineQueryParams) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		req.Messages, page.Results = append(req.Messages, token.Message), append(page.Results, r.listedResult(q.user, &p.Results[i], token))
+		req.Messages = append(req.Messages, token.Message)
+		page.Results = append(page.Results, r.listedResult(q.user, &p.Results[i], token))
 		if page.SizeVT() > maxAnswerBytes {
 			return false, badRequest("the results must not exceed %d KiB in total", maxAnswerBytes>>10)
 		}

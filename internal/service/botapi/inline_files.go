@@ -27,7 +27,8 @@ func (h inlineHandler) prepare(user entity.Caller, sealed []byte) (*pb.InlineMes
 		placeholder := token.Message.Content
 		content.SetCaption(placeholder.Caption())
 		if tags, given := content.GetFile().GetAudio(), placeholder.GetFile().Audio; tags != nil {
-			tags.Title, tags.Performer = given.GetTitle(), given.GetPerformer()
+			tags.Title = given.GetTitle()
+			tags.Performer = given.GetPerformer()
 		}
 		token.Message.Content = content
 	}

@@ -82,7 +82,8 @@ func (r *request) resultToken(p *inlineResult) (*pb.InlineToken, error) {
 	case kind == "":
 		m.Content, err = p.content()
 	default:
-		token.Kind, token.File = string(kind), file
+		token.Kind = string(kind)
+		token.File = file
 		m.Content, err = r.filePlaceholder(p, file)
 	}
 	return token, err

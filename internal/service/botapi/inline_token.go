@@ -14,7 +14,8 @@ import (
 // sealInlineToken sets a token's bot and expiry, and encrypts it for one user. Any node can then serve the
 // result without state. A signature would not suffice, because a bot's URLs can contain its secrets.
 func (r *request) sealInlineToken(to entity.Ref, token *pb.InlineToken) []byte {
-	token.Bot, token.ExpiresAt = r.bot.caller.Number, time.Now().Add(conversation.InlineResultTTL).UnixMilli()
+	token.Bot = r.bot.caller.Number
+	token.ExpiresAt = time.Now().Add(conversation.InlineResultTTL).UnixMilli()
 	plain, _ := token.MarshalVT() // Encoding valid UTF-8 and numbers cannot fail.
 	return r.inlineCipher(to).Seal(nil, nil, plain, nil)
 }

@@ -67,7 +67,8 @@ func (r *request) findOwnLink(conversation uint64, token string) (*pb.InviteLink
 				return link, nil
 			}
 		}
-		if cursor = page.Cursor; cursor == "" {
+		cursor = page.Cursor
+		if cursor == "" {
 			return nil, badRequest("INVITE_HASH_EXPIRED")
 		}
 	}

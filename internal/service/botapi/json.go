@@ -39,7 +39,8 @@ func (p *jsonParser) unquote(value any) any {
 
 func (p *jsonParser) parse(text []byte) (value any, err error) {
 	text = repairStrings(text)
-	if p.exceeded = p.reserve(text); p.exceeded != nil {
+	p.exceeded = p.reserve(text)
+	if p.exceeded != nil {
 		return nil, p.exceeded
 	}
 	decoder := newJSONDecoder(text)

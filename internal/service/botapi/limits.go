@@ -49,7 +49,8 @@ func (r *request) takeRequest() error {
 // takeMessage charges one message to the limits of the chat and of the bot, or to neither.
 func (r *request) takeMessage(chat chatRef) error {
 	rate, total := r.messageRates(chat)
-	key, now := botChat{r.bot.caller.Ref(), chat.conversation}, r.Now()
+	key := botChat{r.bot.caller.Ref(), chat.conversation}
+	now := r.Now()
 	if wait := r.limits.chatMessages.Take(key, rate, now); wait > 0 {
 		return tooManyRequests(wait)
 	}

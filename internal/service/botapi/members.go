@@ -27,7 +27,8 @@ func getChatMember(r *request, p *memberParams) (ChatMember, error) {
 		return nil, err
 	}
 	if status == nil { // A bot must not learn the names of strangers from their IDs.
-		status, user = &pb.MemberStatus{}, &pb.BotUser{Number: user.Number, UserId: user.UserId}
+		status = &pb.MemberStatus{}
+		user = &pb.BotUser{Number: user.Number, UserId: user.UserId}
 	}
 	return renderMember(chat, renderUser(user), status), nil
 }
@@ -135,7 +136,8 @@ var queuedStatuses = map[pb.BotUpdate_Status]*pb.MemberStatus{
 }
 
 func renderMyChatMember(v *view, u *pb.BotUpdate) (*Update, error) {
-	chat, me := v.chat(u.ConversationId), v.r.bot.user()
+	chat := v.chat(u.ConversationId)
+	me := v.r.bot.user()
 	if chat == nil {
 		return nil, nil
 	}

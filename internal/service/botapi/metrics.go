@@ -29,7 +29,8 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 
 // record counts a call of m, which is nil for an unknown method.
 func (s *Service) record(m *method, err error) {
-	name, status := "unknown", http.StatusOK
+	name := "unknown"
+	status := http.StatusOK
 	if m != nil {
 		name = m.name
 	}

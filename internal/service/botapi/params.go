@@ -92,7 +92,8 @@ func (f *form) decodeSlice(to reflect.Value, name string, value any) error {
 	if !ok {
 		return badRequest("can't parse %s JSON array", name)
 	}
-	if f.items += len(items); f.items > maxArrayItems {
+	f.items += len(items)
+	if f.items > maxArrayItems {
 		return badRequest("%s has too many items", name)
 	}
 	to.Set(reflect.MakeSlice(to.Type(), len(items), len(items)))

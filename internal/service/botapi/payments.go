@@ -108,7 +108,8 @@ func answerPreCheckoutQuery(r *request, p *answerPreCheckoutQueryParams) (bool, 
 }
 
 func (r *request) answerOrder(req *pb.AnswerOrderRequest) (bool, error) {
-	if req.Wallet = payments.WalletOf(req.OrderId); req.Wallet == 0 {
+	req.Wallet = payments.WalletOf(req.OrderId)
+	if req.Wallet == 0 {
 		return false, errQueryExpired
 	}
 	_, err := call[*pb.AnswerOrderResponse](r, req)

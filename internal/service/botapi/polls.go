@@ -58,7 +58,10 @@ func sendPoll(r *request, p *sendPollParams) (*Message, error) {
 func (o *outgoing) sendPoll(poll *pb.CreatePollRequest) (*Message, error) {
 	return o.sendWith(func(reply *pb.Reply) (uint64, error) {
 		req := poll.CloneVT()
-		req.ConversationId, req.Reply, req.Silent, req.Markup = o.chat.conversation, reply, o.silent, o.markup
+		req.ConversationId = o.chat.conversation
+		req.Reply = reply
+		req.Silent = o.silent
+		req.Markup = o.markup
 		req.Anonymous = req.Anonymous && o.chat.peer == nil // In a private chat, the result reveals the vote.
 		created, err := call[*pb.CreatePollResponse](o.r, req)
 		return created.GetSeq(), err
@@ -180,10 +183,13 @@ func (r *request) renderPoll(conversation uint64, m *pb.BotMessage) *Poll {
 	}
 	if poll.Solution != nil {
 		correct := poll.Solution.Option - 1
-		out.CorrectOptionID, out.CorrectOptionIDs, out.Explanation = &correct, []uint32{correct}, poll.Solution.Explanation
+		out.CorrectOptionID = &correct
+		out.CorrectOptionIDs = []uint32{correct}
+		out.Explanation = poll.Solution.Explanation
 	}
 	if poll.ClosesAt != 0 && !out.IsClosed {
-		out.OpenPeriod, out.CloseDate = (poll.ClosesAt-m.At)/1000, poll.ClosesAt/1000
+		out.OpenPeriod = (poll.ClosesAt - m.At) / 1000
+		out.CloseDate = poll.ClosesAt / 1000
 	}
 	return out
 }

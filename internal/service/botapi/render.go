@@ -97,7 +97,8 @@ func (v *view) message(conversation, seq uint64, item uint32) *Message {
 }
 
 func (v *view) renderMessage(conversation uint64, m *pb.BotMessage, item uint32) *Message {
-	chat, sent := v.chat(conversation), m.GetSent()
+	chat := v.chat(conversation)
+	sent := m.GetSent()
 	if chat == nil || sent.GetContent() == nil {
 		return nil
 	}
@@ -121,7 +122,8 @@ func (v *view) setSender(out *Message, author uint64) {
 	if out.Chat.Type == "channel" {
 		out.SenderChat = out.Chat
 	} else if out.From = v.user(author); out.From == nil {
-		out.From, out.SenderChat = anonymousSender, out.Chat
+		out.From = anonymousSender
+		out.SenderChat = out.Chat
 	}
 }
 

@@ -51,7 +51,8 @@ func (r *request) renderFile(out *Message, id fileID, c *pb.Content) {
 		}
 		out.Video = &Video{Document: document, Width: t.Video.Width, Height: t.Video.Height, Duration: wholeSeconds(t.Video.DurationMs)}
 		if t.Video.Animation {
-			out.Animation, out.Video = out.Video, nil
+			out.Animation = out.Video
+			out.Video = nil
 		}
 	case *pb.Content_Voice:
 		out.Voice = &Audio{Document: document, Duration: wholeSeconds(t.Voice.DurationMs)}
@@ -73,9 +74,11 @@ func (r *request) renderFile(out *Message, id fileID, c *pb.Content) {
 
 // photoSizes returns an image's thumbnails and the image itself, smallest first.
 func (r *request) photoSizes(place fileID, image *pb.Image) (sizes []PhotoSize) {
-	id, longest := place.with(image.Media), max(image.Width, image.Height)
+	id := place.with(image.Media)
+	longest := max(image.Width, image.Height)
 	addThumbnail := func(size files.Size, side uint32) {
-		if id.size = size; longest > side {
+		id.size = size
+		if longest > side {
 			scale := func(n uint32) uint32 { return max(1, (n*side+longest/2)/longest) }
 			sizes = append(sizes, PhotoSize{r.fileInfo(id, 0), scale(image.Width), scale(image.Height)})
 		}

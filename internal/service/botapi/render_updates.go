@@ -62,7 +62,8 @@ func (r *request) renderUpdates(queued []*pb.BotUpdate) ([]*Update, error) {
 
 // batchFor returns the request for everything that the updates refer to.
 func batchFor(updates []*pb.BotUpdate) *pb.BotReadBatchRequest {
-	req, chats := &pb.BotReadBatchRequest{}, map[uint64]*pb.BotReadChatRequest{}
+	req := &pb.BotReadBatchRequest{}
+	chats := map[uint64]*pb.BotReadChatRequest{}
 	for _, u := range updates {
 		req.Users = append(req.Users, u.Members...)
 		if u.User != 0 {
@@ -74,7 +75,8 @@ func batchFor(updates []*pb.BotUpdate) *pb.BotReadBatchRequest {
 		chat := chats[u.ConversationId]
 		if chat == nil {
 			chat = &pb.BotReadChatRequest{ConversationId: u.ConversationId}
-			chats[u.ConversationId], req.Chats = chat, append(req.Chats, chat)
+			chats[u.ConversationId] = chat
+			req.Chats = append(req.Chats, chat)
 		}
 		if u.Seq != 0 && !slices.Contains(chat.Seqs, u.Seq) {
 			chat.Seqs = append(chat.Seqs, u.Seq)
@@ -145,7 +147,8 @@ func renderCallbackQuery(v *view, u *pb.BotUpdate) (*Update, error) {
 	if q.From == nil {
 		return nil, nil
 	}
-	if q.InlineMessageID = u.InlineMessageId; q.InlineMessageID != "" {
+	q.InlineMessageID = u.InlineMessageId
+	if q.InlineMessageID != "" {
 		return &Update{CallbackQuery: q}, nil
 	}
 	q.Message = v.message(u.ConversationId, u.Seq, 0)

@@ -105,7 +105,8 @@ func call[Resp proto.Message](r *request, req proto.Message) (resp Resp, err err
 	if refused != nil {
 		return resp, refused
 	}
-	bucket, policy := ratelimit.UserOf(c.Caller), r.bot.policy
+	bucket := ratelimit.UserOf(c.Caller)
+	policy := r.bot.policy
 	memory, refused := r.Requests.ReserveMemory(r.bot.party(), c.Method.ReservedBytes)
 	if refused != nil {
 		return resp, refused

@@ -85,7 +85,8 @@ func (o *outgoing) setReply(p *replyParameters) error {
 			return unsupported("a reply to a message in another chat")
 		}
 	}
-	o.reply, o.replyOptional = &pb.Reply{Seq: uint64(p.MessageID)}, p.AllowSendingWithoutReply
+	o.reply = &pb.Reply{Seq: uint64(p.MessageID)}
+	o.replyOptional = p.AllowSendingWithoutReply
 	if p.Quote == "" {
 		return nil
 	}
@@ -102,7 +103,9 @@ func (o *outgoing) setQuote(p *replyParameters) error {
 	if replied == nil {
 		return err // Sending reports a missing message.
 	}
-	text, offset, length := conversation.PlainText(replied.Sent.GetContent()), max(0, p.QuotePosition), conversation.UTF16Units(quote)
+	text := conversation.PlainText(replied.Sent.GetContent())
+	offset := max(0, p.QuotePosition)
+	length := conversation.UTF16Units(quote)
 	if sliceUTF16(text, offset, length) != quote {
 		before, _, found := strings.Cut(text, quote)
 		if !found {

@@ -91,7 +91,8 @@ func (r *request) prepareAttachment(kind mediaKind, file inputFile, p *mediaPara
 		Width: uint32(max(0, p.Width)), Height: uint32(max(0, p.Height)), Duration: time.Duration(p.Duration) * time.Second,
 	})
 	if tags := a.content.GetFile().GetAudio(); tags != nil {
-		tags.Title, tags.Performer = cmp.Or(p.Title, tags.Title), cmp.Or(p.Performer, tags.Performer)
+		tags.Title = cmp.Or(p.Title, tags.Title)
+		tags.Performer = cmp.Or(p.Performer, tags.Performer)
 	}
 	if sticker := a.content.GetSticker(); sticker != nil {
 		sticker.Emoji = cmp.Or(sticker.Emoji, p.Emoji)

@@ -91,7 +91,8 @@ func givenEntities(text string, given []MessageEntity) (entities []parsemode.Ent
 		case e.Offset < 0 || e.Length < 0 || e.End() > length:
 			return nil, parsemode.SyntaxError("Entity at UTF-16 offset " + strconv.Itoa(e.Offset) + " is outside of the text")
 		case e.Type == "text_mention":
-			e.Type, e.Value = "text_link", userLink+strconv.FormatInt(cmp.Or(g.User, &User{}).ID, 10)
+			e.Type = "text_link"
+			e.Value = userLink + strconv.FormatInt(cmp.Or(g.User, &User{}).ID, 10)
 		case e.Type == "text_link":
 			e.Value = g.URL
 		case e.Type == "pre":
@@ -107,9 +108,11 @@ func (r *request) resolveLinks(entities []parsemode.Entity) (resolved []parsemod
 	userIDs, err := r.linkedUserIDs(entities)
 	for _, e := range entities {
 		if number := linkedUser(e); userIDs[number] != "" {
-			e.Type, e.Value = "text_mention", userIDs[number]
+			e.Type = "text_mention"
+			e.Value = userIDs[number]
 		} else if e.Type == "text_link" {
-			if e.Value = normalizeURL(e.Value); e.Value == "" {
+			e.Value = normalizeURL(e.Value)
+			if e.Value == "" {
 				continue
 			}
 		}
@@ -150,7 +153,8 @@ func linkedUser(e parsemode.Entity) uint64 {
 // normalizeURL adds "http://" to a URL that starts with its host. It returns "" for a URL that clients do
 // not open.
 func normalizeURL(link string) string {
-	if link = strings.TrimSpace(link); len(link) > maxLinkBytes {
+	link = strings.TrimSpace(link)
+	if len(link) > maxLinkBytes {
 		return ""
 	}
 	if conversation.ValidateURL("url", link) == nil {
@@ -178,7 +182,8 @@ func (r *request) usernameMentions(text string, marked []parsemode.Entity) (ment
 			break
 		}
 		if found, err := call[*pb.FindNameResponse](r, req); err == nil && found.UserId != "" {
-			e.Type, e.Value = "text_mention", found.UserId
+			e.Type = "text_mention"
+			e.Value = found.UserId
 			mentions = append(mentions, e)
 		}
 	}

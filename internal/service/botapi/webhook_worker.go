@@ -114,7 +114,8 @@ func (w *webhookWorker) startDeliveries() (pending uint32, err error) {
 
 // blockedChats returns the chats that have a delivery in progress or are waiting for a retry.
 func (w *webhookWorker) blockedChats() []uint64 {
-	chats, now := slices.Collect(maps.Keys(w.sending)), time.Now()
+	chats := slices.Collect(maps.Keys(w.sending))
+	now := time.Now()
 	for chat, retry := range w.retries {
 		if now.Before(retry.until) {
 			chats = append(chats, chat)

@@ -77,6 +77,7 @@ func (s *Service) authenticate(x *httpapi.Exchange) (tribe uint64, p *httpapi.Pr
 	if wait := s.buckets.Take(calendarClient{ratelimit.SiteOf(x.ClientIP()), address}, calendarRate, s.now()); wait > 0 {
 		return 0, httpapi.TooManyRequests(wait)
 	}
-	x.Caller.User, x.Caller.Number = reply.(*pb.CalendarOwnerResponse).UserId, address.Owner.ID
+	x.Caller.User = reply.(*pb.CalendarOwnerResponse).UserId
+	x.Caller.Number = address.Owner.ID
 	return address.Tribe, nil
 }

@@ -106,7 +106,8 @@ func (s *Service) revoke(p participant) {
 	defer s.mu.Unlock()
 	s.relay.Revoke(s.idOf(p))
 	user := p.Caller.Ref()
-	if s.admitted[user] = slices.DeleteFunc(s.admitted[user], p.equal); len(s.admitted[user]) == 0 {
+	s.admitted[user] = slices.DeleteFunc(s.admitted[user], p.equal)
+	if len(s.admitted[user]) == 0 {
 		delete(s.admitted, user)
 	}
 }

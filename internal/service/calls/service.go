@@ -84,7 +84,8 @@ func (s *Service) readExternalSecret() error {
 	if err != nil {
 		return fmt.Errorf("read calls.turn_secret_file: %w", err)
 	}
-	if s.externalSecret = string(bytes.TrimSpace(secret)); s.externalSecret == "" {
+	s.externalSecret = string(bytes.TrimSpace(secret))
+	if s.externalSecret == "" {
 		return errors.New("calls.turn_secret_file is empty; write the TURN server's shared secret to it")
 	}
 	return nil

@@ -24,7 +24,8 @@ func (t tenant) audit(action, userID string) error {
 
 // auditView is like audit, but skips a view that was recorded recently. userID and detail may be empty.
 func (t tenant) auditView(action, userID, detail string) error {
-	view, recent := httpapi.OperatorAction{Operator: t.operator, Tenant: t.name, Action: action, User: userID, Detail: detail}, &t.recent
+	view := httpapi.OperatorAction{Operator: t.operator, Tenant: t.name, Action: action, User: userID, Detail: detail}
+	recent := &t.recent
 	recent.mu.Lock()
 	defer recent.mu.Unlock()
 	if recent.at == nil {

@@ -17,7 +17,9 @@ func (t tenant) caseNotices() []monitor.Notice {
 	var open, severe, overdue int32
 	err := t.browse(entity.TenantRef(t.number), func(v *entity.View) {
 		for _, queue := range trust.QueueCounts.Scan(v, nil) {
-			open, severe, overdue = open+queue.Open, severe+queue.Severe, overdue+queue.Overdue
+			open = open + queue.Open
+			severe = severe + queue.Severe
+			overdue = overdue + queue.Overdue
 		}
 	})
 	switch {

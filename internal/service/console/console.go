@@ -131,7 +131,8 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 		o.DeadLetters = min(o.DeadLetters+set.DeadLetters, maxCounted)
 		for _, notice := range set.Notices {
 			if !listed[notice.What] { // A webhook usually fails in every set.
-				listed[notice.What], o.Notices = true, append(o.Notices, notice)
+				listed[notice.What] = true
+				o.Notices = append(o.Notices, notice)
 			}
 		}
 	}

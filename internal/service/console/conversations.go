@@ -54,7 +54,8 @@ func (c *Console) conversation(operator string, req conversationRequest) (found 
 	}
 	ref := entity.Conversation(t.number, req.ID)
 	err = c.browse(ref, func(v *entity.View) {
-		if found = conversationInfoOf(v); found != nil {
+		found = conversationInfoOf(v)
+		if found != nil {
 			found.Members = members(v, req.After)
 		}
 	})
@@ -75,7 +76,8 @@ func members(v *entity.View, after uint64) *page[member] {
 			break
 		}
 		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
-		p.Items, after = append(p.Items, member{m.GetUserId(), strings.ToLower(m.GetRole().String()), timeFromMillis(m.GetJoinedAt())}), key.User
+		p.Items = append(p.Items, member{m.GetUserId(), strings.ToLower(m.GetRole().String()), timeFromMillis(m.GetJoinedAt())})
+		after = key.User
 	}
 	return p
 }

@@ -63,14 +63,18 @@ func (c *Console) storage(operator string, req tenantRequest) (all tables, err e
 	}
 	if !n.Done {
 		rows := c.Host.ClusterView()
-		err, n.at = errors.Join(n.Count(rows, statsRows), rows.Close()), time.Now()
+		err = errors.Join(n.Count(rows, statsRows), rows.Close())
+		n.at = time.Now()
 		n.pieces++
 	}
-	if all.At, all.Counted = n.at.UTC(), float64(n.Shards)/(entity.Shards+1); n.Done { // The server's own rows come last.
+	all.At = n.at.UTC()
+	all.Counted = float64(n.Shards) / (entity.Shards + 1)
+	if n.Done { // The server's own rows come last.
 		all.Counted = 1
 	}
 	for name, d := range c.Host.Registry.TableSchemas() {
-		size, pol := n.Size(d), t.policy
+		size := n.Size(d)
+		pol := t.policy
 		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, retentionText(d, pol), d.Export != "", isErasedWithUser(name, d, pol)})
 	}
 	slices.SortFunc(all.Tables, func(a, b table) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name)) })
@@ -106,6 +110,7 @@ type BackupStatus struct {
 
 func (c *Console) backups(string, none) (BackupStatus, error) {
 	status := c.Backups()
-	status.Total, status.Backups = len(status.Backups), status.Backups[:min(len(status.Backups), maxBackups)]
+	status.Total = len(status.Backups)
+	status.Backups = status.Backups[:min(len(status.Backups), maxBackups)]
 	return status, nil
 }

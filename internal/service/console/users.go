@@ -80,7 +80,8 @@ func (c *Console) user(operator string, req findRequest) (*person, error) {
 
 func (t tenant) withDevices(id string) (p *person, err error) {
 	err = t.browse(entity.User(t.number, id), func(v *entity.View) {
-		if p = t.person(v); p == nil {
+		p = t.person(v)
+		if p == nil {
 			return
 		}
 		p.Devices = []device{}

@@ -152,7 +152,8 @@ func forEachMember(r *request, c chat, apply func(user string) error) ([]object,
 			if status := problemOf(err).Status; status == 429 || status >= 500 {
 				return nil, err
 			}
-			result["reason"], rejections = err.Error(), append(rejections, err)
+			result["reason"] = err.Error()
+			rejections = append(rejections, err)
 		}
 		results = append(results, result)
 	}
@@ -185,7 +186,8 @@ func distinctUserIDs[S ~string](usernames []S) (ids []string) {
 	seen := map[string]bool{"": true}
 	for _, name := range usernames {
 		if id := userID(name); !seen[id] {
-			seen[id], ids = true, append(ids, id)
+			seen[id] = true
+			ids = append(ids, id)
 		}
 	}
 	return ids

@@ -202,7 +202,8 @@ func (load chatLoader) describe(r *request) (any, error) {
 			return nil, err
 		}
 		info := c.info()
-		if info.Affiliations = affiliations(c, users); next == "" {
+		info.Affiliations = affiliations(c, users)
+		if next == "" {
 			info.Count = len(users)
 		}
 		found = append(found, info)
@@ -288,7 +289,8 @@ func collectPages[T any](cursor string, limit int, read pageReader[T]) (items []
 		if page, cursor, err = read(cursor, uint32(limit-len(items))); err != nil {
 			return nil, "", err
 		}
-		if items = append(items, page...); cursor == "" || len(items) >= limit {
+		items = append(items, page...)
+		if cursor == "" || len(items) >= limit {
 			break
 		}
 	}

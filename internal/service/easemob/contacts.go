@@ -41,7 +41,8 @@ func listContacts(r *request, u *userEntity) (any, error) {
 		for _, f := range page.Friends {
 			ids = append(ids, f.UserId)
 		}
-		if cursor = page.Cursor; cursor == "" {
+		cursor = page.Cursor
+		if cursor == "" {
 			return listResponse(ids), nil
 		}
 	}
@@ -88,7 +89,8 @@ func listBlockedContacts(r *request, u *userEntity) (any, error) {
 		for _, blocked := range page.People {
 			ids = append(ids, blocked.UserId)
 		}
-		if cursor = page.Cursor; cursor == "" || limit > 0 {
+		cursor = page.Cursor
+		if cursor == "" || limit > 0 {
 			resp := listResponse(ids)
 			resp.Cursor = cursor
 			return resp, nil

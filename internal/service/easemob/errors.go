@@ -56,25 +56,32 @@ func apiErrorOf(p *httpapi.Problem) *apiError {
 	if e, ok := p.Extra.(*apiError); ok {
 		return e
 	}
-	status, kind := 400, "illegal_argument"
+	status := 400
+	kind := "illegal_argument"
 	switch code := p.Err.Code; {
 	case code == entity.Exhausted, strings.Contains(p.Reason, "quota"), code == entity.TooLarge && p.RetryAfter > 0,
 		p.Reason == "too_many_sign_in_attempts", p.Reason == "file_storage_full":
-		status, kind = 429, "resource_limited"
+		status = 429
+		kind = "resource_limited"
 	case p.Status == 401:
-		status, kind = 401, "unauthorized"
+		status = 401
+		kind = "unauthorized"
 	case p.Status == 403, code == entity.Conflict:
-		status, kind = 403, "forbidden_op"
+		status = 403
+		kind = "forbidden_op"
 	case code == entity.NotFound:
-		status, kind = 404, "service_resource_not_found"
+		status = 404
+		kind = "service_resource_not_found"
 	case p.Reason == "body_too_large":
 		status = 413
 	case p.Status == 405, p.Status == 408:
 		status = p.Status
 	case p.Status == 500:
-		status, kind = 500, "internal_error"
+		status = 500
+		kind = "internal_error"
 	case p.Status > 501:
-		status, kind = p.Status, "service_unavailable"
+		status = p.Status
+		kind = "service_unavailable"
 	}
 	return &apiError{status, kind, p.Err.Msg}
 }

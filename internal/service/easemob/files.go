@@ -124,7 +124,8 @@ func (b *uploadBody) Read(to []byte) (n int, err error) {
 	}
 	_ = b.x.Conn().SetReadDeadline(httpapi.TransferDeadline(b.began, b.bytes, minUploadRate)) // If this fails, Read fails too.
 	n, b.err = b.x.Ctx.Request.BodyStream().Read(to)
-	if b.bytes += int64(n); b.bytes > b.limit {
+	b.bytes += int64(n)
+	if b.bytes > b.limit {
 		b.err = errFileTooLarge
 	}
 	return n, b.err

@@ -37,7 +37,9 @@ func createGroup(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	owner, size, public := userID(s.Owner), cmp.Or(s.MaxUsers, defaultGroupSize), valueOr(s.Public, false)
+	owner := userID(s.Owner)
+	size := cmp.Or(s.MaxUsers, defaultGroupSize)
+	public := valueOr(s.Public, false)
 	members := slices.DeleteFunc(distinctUserIDs(s.Members), func(id string) bool { return id == owner })
 	switch {
 	case owner == "":

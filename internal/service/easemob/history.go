@@ -42,7 +42,8 @@ func linkHistory(r *request) (any, error) {
 	if _, err := r.historyHour(); err != nil {
 		return nil, err
 	}
-	hour, expires := r.path("hour"), strconv.FormatInt(r.Now().Add(historyLinkTTL).Unix(), 10)
+	hour := r.path("hour")
+	expires := strconv.FormatInt(r.Now().Add(historyLinkTTL).Unix(), 10)
 	sealed := r.historyCipher().Seal(nil, nil, []byte(r.x.Header("Authorization")), []byte(hour+" "+expires))
 	link := fmt.Sprintf("%s/chatmessages/%s/%[2]s.gz?Expires=%s&Signature=%s", r.baseURL(), hour, expires, base64.RawURLEncoding.EncodeToString(sealed))
 	return &response{Data: []object{{"url": link}}}, nil
@@ -144,19 +145,23 @@ func (h *historyFile) writeConversation(lines *json.Encoder, id uint64) error {
 				return err
 			}
 		}
-		if after = page.After; after == 0 {
+		after = page.After
+		if after == 0 {
 			return nil
 		}
 	}
 }
 
 func (h *historyFile) record(id uint64, page *pb.ExportMessagesResponse, m *pb.ExportMessagesResponse_Item) object {
-	p, kind := payload.Of(m.Content, h.filesURL), pb.Conversation_DIRECT
-	if p.From = m.By; m.System {
+	p := payload.Of(m.Content, h.filesURL)
+	kind := pb.Conversation_DIRECT
+	p.From = m.By
+	if m.System {
 		p.From = entity.AdminID
 	}
 	if !page.Direct {
-		p.To, kind = strconv.FormatUint(id, 10), pb.Conversation_GROUP
+		p.To = strconv.FormatUint(id, 10)
+		kind = pb.Conversation_GROUP
 	} else if i := slices.IndexFunc(page.UserIds, func(user string) bool { return user != p.From }); i >= 0 {
 		p.To = page.UserIds[i]
 	}

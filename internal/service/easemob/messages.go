@@ -134,7 +134,8 @@ func (r *request) sendMessage(targetType string, p *sendParams) (map[text]string
 	for i, to := range recipients {
 		group.Go(func() (err error) {
 			if ids[i], err = target.deliver(m, string(to)); slices.Contains(undeliverable, reasonOf(err)) {
-				ids[i], err = payload.ProvisionalID(1), nil
+				ids[i] = payload.ProvisionalID(1)
+				err = nil
 			}
 			return err
 		})

@@ -35,7 +35,8 @@ func registerUsers(r *request) (any, error) {
 	if err := validateRegistrations(users); err != nil {
 		return nil, err
 	}
-	created, failed := []*userEntity{}, []object{}
+	created := []*userEntity{}
+	failed := []object{}
 	var firstErr error
 	for _, p := range users {
 		if u, err := r.register(p); err == nil {

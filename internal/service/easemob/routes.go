@@ -49,7 +49,8 @@ func (s *Service) withRequest(next httpapi.HandlerFunc) httpapi.HandlerFunc {
 			return problemOf(auth.ErrTenantSuspended)
 		}
 		r.route = s.findRoute(string(x.Ctx.Method()), r.segments)
-		if r.authError = r.authenticate(); r.authError != nil && !r.route.public {
+		r.authError = r.authenticate()
+		if r.authError != nil && !r.route.public {
 			return problemOf(r.authError)
 		}
 		x.StreamsBody, x.Essential = r.route.streams, r.route.isEssential()

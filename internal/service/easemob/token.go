@@ -90,7 +90,8 @@ func (r *request) signAppToken(keyHash []byte, expires int64) string {
 // working as soon as its key does.
 func (r *request) authenticate() error {
 	scheme, token, _ := strings.Cut(r.x.Header("Authorization"), " ")
-	if token = strings.TrimSpace(token); !strings.EqualFold(scheme, "Bearer") {
+	token = strings.TrimSpace(token)
+	if !strings.EqualFold(scheme, "Bearer") {
 		return errUnauthorized
 	}
 	if _, hash, ok := auth.ParseServerKey(token); ok {
@@ -100,7 +101,8 @@ func (r *request) authenticate() error {
 	if err != nil || len(b) != appTokenBytes {
 		return errUnauthorized
 	}
-	hash, expires := b[:sha256.Size], int64(binary.BigEndian.Uint64(b[sha256.Size:]))
+	hash := b[:sha256.Size]
+	expires := int64(binary.BigEndian.Uint64(b[sha256.Size:]))
 	switch {
 	case !hmac.Equal([]byte(token), []byte(r.signAppToken(hash, expires))):
 		return errUnauthorized

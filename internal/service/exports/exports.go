@@ -96,10 +96,12 @@ func (e *activeDownloads) begin(who ratelimit.User, mine *exportSlot) *httpapi.P
 			p.RetryAfter = time.Minute
 			return p
 		}
-		mine.replaces, slow.replaced = slow, true
+		mine.replaces = slow
+		slow.replaced = true
 	}
 	if e.who == nil {
-		e.who, e.ended = map[ratelimit.User]*exportSlot{}, map[ratelimit.User]time.Time{}
+		e.who = map[ratelimit.User]*exportSlot{}
+		e.ended = map[ratelimit.User]time.Time{}
 	}
 	e.who[who] = mine
 	return nil
@@ -126,7 +128,8 @@ func (e *activeDownloads) slowest(t entity.Tenant, isFull bool, now time.Time) (
 	for who, p := range e.who {
 		deadline := httpapi.TransferDeadline(p.began, p.bytes.Load(), minContendedRate)
 		if !p.replaced && (isFull || who.Tenant == t) && deadline.Before(earliest) {
-			slow, earliest = p, deadline
+			slow = p
+			earliest = deadline
 		}
 	}
 	return slow
@@ -140,7 +143,8 @@ func (e *activeDownloads) end(who ratelimit.User, at time.Time) {
 	if slow := e.who[who].replaces; slow != nil {
 		slow.replaced = false
 	}
-	if delete(e.who, who); !at.IsZero() {
+	delete(e.who, who)
+	if !at.IsZero() {
 		e.ended[who] = at
 	}
 }

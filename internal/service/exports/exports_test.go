@@ -215,7 +215,8 @@ func TestExport_EvictedDownloadStopsNoOther(t *testing.T) {
 	e := newDownloads()
 	now := time.Now()
 	for i := range uint64(testSlots + 1) {
-		if e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now}); i == 0 {
+		e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now})
+		if i == 0 {
 			e.end(ratelimit.User{Tenant: 1}, now)
 		}
 	}

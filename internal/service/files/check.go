@@ -56,7 +56,9 @@ type Finding struct {
 }
 
 func (f *Finding) add(name string, bytes int64) {
-	if f.Objects, f.Bytes = f.Objects+1, f.Bytes+bytes; len(f.Names) < maxExamples {
+	f.Objects = f.Objects + 1
+	f.Bytes = f.Bytes + bytes
+	if len(f.Names) < maxExamples {
 		f.Names = append(f.Names, name)
 	}
 }
@@ -129,20 +131,23 @@ func (s *Service) list(all *partitioner, settled time.Time) (failed error) {
 func (s *Service) classify(seen map[string]objectState, done *CheckResult, deleteUnnamed bool) error {
 	for name, state := range seen {
 		if state.listed {
-			done.Objects, done.Bytes = done.Objects+1, done.Bytes+state.size
+			done.Objects = done.Objects + 1
+			done.Bytes = done.Bytes + state.size
 		}
 		switch needed := state.before > 0 && state.after > 0; {
 		case needed && !state.listed:
 			done.Missing.add(name, state.after)
 		case needed && state.size != state.after:
-			if done.Truncated.add(name, state.after); s.clustered() {
+			done.Truncated.add(name, state.after)
+			if s.clustered() {
 				_ = s.recordLoss(name, loss{corrupt: true}) // Triggers a repair from a peer, even if the object is too long.
 			}
 		case state.named || !state.listed || state.before > 0: // before > 0 means that it was discarded during the check.
 		case state.young:
 			done.Young++
 		default:
-			if done.Unnamed.add(name, state.size); deleteUnnamed {
+			done.Unnamed.add(name, state.size)
+			if deleteUnnamed {
 				if err := s.delete(name); err != nil {
 					return err
 				}
@@ -188,18 +193,23 @@ func (p *partitioner) read(partition int) (map[string]objectState, error) {
 	if err == nil {
 		_, err = p.files[partition].Seek(0, io.SeekStart)
 	}
-	seen, lines := map[string]objectState{}, bufio.NewScanner(p.files[partition])
+	seen := map[string]objectState{}
+	lines := bufio.NewScanner(p.files[partition])
 	for err == nil && lines.Scan() {
 		line := lines.Text()
 		number, name, _ := strings.Cut(line[1:], " ")
-		state, bytes := seen[name], int64(0)
+		state := seen[name]
+		bytes := int64(0)
 		switch bytes, err = strconv.ParseInt(number, 10, 64); line[0] {
 		case namedBefore:
 			state.before = max(state.before, bytes)
 		case namedAfter:
-			state.after, state.named = max(state.after, bytes), true
+			state.after = max(state.after, bytes)
+			state.named = true
 		default:
-			state.size, state.listed, state.young = bytes, true, line[0] == listedYoung
+			state.size = bytes
+			state.listed = true
+			state.young = line[0] == listedYoung
 		}
 		seen[name] = state
 	}

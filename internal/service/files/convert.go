@@ -22,7 +22,8 @@ const objectNameBytes = 16
 func (s *Service) EncryptObject(t entity.Tenant, o objects.Object, request func(*pb.ObjectReplacement) entity.Message, done *CheckResult) error {
 	random := make([]byte, objectNameBytes)
 	_, _ = rand.Read(random) // rand.Read never fails.
-	name, key := hex.EncodeToString(random), objects.NewKey()
+	name := hex.EncodeToString(random)
+	key := objects.NewKey()
 	submit := func(key objects.Key) (accepted bool, err error) {
 		req := request(&pb.ObjectReplacement{OldObject: path.Base(o.Name), NewObject: name, Key: key})
 		resp, err := call[*pb.ReplaceObjectResponse](s, entity.Caller{Tenant: t}, req)

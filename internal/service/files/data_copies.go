@@ -15,7 +15,8 @@ import (
 // StorePart durably stores r as a part of a data copy, and returns the part with its size, hash and key. A row must
 // already refer to the object, so that it is deleted after a crash.
 func (s *Service) StorePart(t entity.Tenant, object string, r io.Reader) (part *pb.DataCopyPart, err error) {
-	name, hash := Name(t, object), sha256.New()
+	name := Name(t, object)
+	hash := sha256.New()
 	if err := s.requireDiskSpace(checkpointBytes); err != nil {
 		return nil, err
 	}
@@ -24,7 +25,8 @@ func (s *Service) StorePart(t entity.Tenant, object string, r io.Reader) (part *
 	part = &pb.DataCopyPart{Object: object, Key: s.newKey()}
 	err = s.stage(staged, part.Key, func(w io.Writer) error {
 		n, err := io.Copy(io.MultiWriter(w, hash), r)
-		part.Bytes, part.Sha256 = uint64(n), hash.Sum(nil)
+		part.Bytes = uint64(n)
+		part.Sha256 = hash.Sum(nil)
 		return err
 	})
 	if err != nil {
@@ -41,7 +43,8 @@ func (s *Service) SendPart(w io.Writer, who entity.Caller, part *pb.DataCopyPart
 		return err
 	}
 	defer end()
-	name, hash := Name(who.Tenant, part.Object), sha256.New()
+	name := Name(who.Tenant, part.Object)
+	hash := sha256.New()
 	body, err := objects.Object{Name: name, Bytes: int64(part.Bytes), Key: part.Key}.Open(s.group.Context(), s.Store, 0, int64(part.Bytes))
 	if errors.Is(err, objects.ErrNotFound) || errors.Is(err, objects.ErrDamaged) {
 		return s.recordLoss(name, loss{})

@@ -97,7 +97,8 @@ func TestDisk_AbusersDoNotReduceAnotherShare(t *testing.T) {
 
 func TestDisk_FilesThatOutliveTheirOwnerCannotTakeTheReserve(t *testing.T) {
 	const diskBytes = 400 * mib
-	d, eve := newFakeDisk(diskBytes), accountOf(0, 1, 100)
+	d := newFakeDisk(diskBytes)
+	eve := accountOf(0, 1, 100)
 	for d.write(eve, mib) {
 		d.accounts[eve.party] = 0 // She reports the file and deletes it.
 	}

@@ -104,7 +104,9 @@ func (u *diskUsage) claimRecount() bool {
 
 // recount adds up the tenants' objects, the files in the upload directory and the temporary files.
 func (s *Service) recount() {
-	began, counts, u := time.Now(), newDiskCounts(), &s.usage
+	began := time.Now()
+	counts := newDiskCounts()
+	u := &s.usage
 	tenantOf := func(t entity.Tenant) diskUser {
 		return diskUser{party: limiter.Party{Tenant: t}, developer: s.Tenants.Developer(t)}
 	}
@@ -114,7 +116,8 @@ func (s *Service) recount() {
 		}
 	}
 	u.mu.Lock()
-	writers, temps := maps.Clone(u.writers), maps.Clone(u.temps)
+	writers := maps.Clone(u.writers)
+	temps := maps.Clone(u.temps)
 	u.mu.Unlock()
 	for name, bytes := range s.uploadSizes() {
 		c, ok := writers[name]
@@ -140,7 +143,8 @@ func (s *Service) recount() {
 	for f := range temps {
 		delete(u.temps, f)
 	}
-	u.counts, u.next = counts, time.Now().Add(max(recountInterval, recountPart*time.Since(began)))
+	u.counts = counts
+	u.next = time.Now().Add(max(recountInterval, recountPart*time.Since(began)))
 }
 
 // uploadSizes returns the size of each unfinished upload's files, by the name of its main file.

@@ -53,8 +53,11 @@ type File struct {
 // Find checks that who may download the file at place, and returns it in the requested size.
 func (s *Service) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, error) {
 	f := &File{service: s, who: who, place: place, size: size}
-	if f.embedded = builtinSticker(place.GetRef()); f.embedded != nil {
-		f.Kind, f.Mime, f.Bytes = pb.FileMetadata_IMAGE, "image/webp", int64(len(f.embedded))
+	f.embedded = builtinSticker(place.GetRef())
+	if f.embedded != nil {
+		f.Kind = pb.FileMetadata_IMAGE
+		f.Mime = "image/webp"
+		f.Bytes = int64(len(f.embedded))
 		return f, nil
 	}
 	if err := f.load(); err != nil {
@@ -69,7 +72,8 @@ func (f *File) load() error {
 	if err != nil {
 		return err
 	}
-	facts, size := found.Metadata, f.size
+	facts := found.Metadata
+	size := f.size
 	f.Kind, f.Mime, f.Name, f.Bytes, f.object = facts.Kind, facts.Mime, found.Name, int64(facts.Bytes), f.objectOf(found)
 	switch {
 	case size == Small && facts.SmallBytes > 0:

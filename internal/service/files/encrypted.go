@@ -46,7 +46,8 @@ func (s *Service) beginEncrypted(who entity.Caller, req *pb.BeginEncryptedFileRe
 	}
 	random := make([]byte, encryptedIDBytes)
 	_, _ = rand.Read(random) // rand.Read never fails.
-	id, token := hex.EncodeToString(random), rand.Text()
+	id := hex.EncodeToString(random)
+	token := rand.Text()
 	created, err := call[*pb.CreateEncryptedFileResponse](s, who, &pb.AdmitEncryptedFileRequest{Id: id, Bytes: req.Bytes, DeleteToken: token})
 	if err != nil {
 		s.ObserveBegin(&pb.BeginFileRequest{}, err)

@@ -115,7 +115,8 @@ func (u *upload) cleanMedia(kind media.Kind, facts *pb.FileMetadata) (path strin
 	}
 	switch kind {
 	case media.Image:
-		facts.Kind, path = pb.FileMetadata_IMAGE, u.file.Name()+cleanSuffix
+		facts.Kind = pb.FileMetadata_IMAGE
+		path = u.file.Name() + cleanSuffix
 		return path, u.cleanImage(path, facts)
 	case media.Sound:
 		facts.Kind = pb.FileMetadata_AUDIO
@@ -139,8 +140,13 @@ func (u *upload) cleanImage(path string, facts *pb.FileMetadata) error {
 		w := bufio.NewWriterSize(out, bufferBytes)
 		p, err := u.cleaner.Image(u.mediaContext(u.who), w, u.file, int64(u.row.Length))
 		u.chargeDelay(u.who, p.HeldUp)
-		facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
-		facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)
+		facts.Width = uint32(p.Width)
+		facts.Height = uint32(p.Height)
+		facts.Blur = p.Blur
+		facts.ThumbnailMime = p.ThumbnailType
+		facts.Bytes = uint64(p.Bytes)
+		facts.MediumBytes = uint64(p.MediumBytes)
+		facts.SmallBytes = uint64(p.SmallBytes)
 		return errors.Join(err, w.Flush())
 	})
 }
@@ -162,13 +168,15 @@ func measure(path string, key objects.Key, facts *pb.FileMetadata) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	buffer, whole := buffers.Get().(*[bufferBytes]byte), sha256.New()
+	buffer := buffers.Get().(*[bufferBytes]byte)
+	whole := sha256.New()
 	defer buffers.Put(buffer)
 	plaintext := objects.Object{Bytes: objectBytes(facts), Key: key}.Decrypt(f)
 	for _, bytes := range []uint64{facts.Bytes, facts.MediumBytes, facts.SmallBytes} {
 		part := crc32.New(castagnoli)
 		_, failed := io.CopyBuffer(io.MultiWriter(whole, part), io.LimitReader(plaintext, int64(bytes)), buffer[:])
-		facts.Checksums, err = append(facts.Checksums, part.Sum32()), errors.Join(err, failed)
+		facts.Checksums = append(facts.Checksums, part.Sum32())
+		err = errors.Join(err, failed)
 	}
 	return whole.Sum(nil), errors.Join(err, f.Close())
 }

@@ -107,7 +107,8 @@ func byteRange(x *httpapi.Exchange, bytesInAll int64) (from, length int64, p *ht
 // inline. Caching stays disabled, because a cached file would outlive its deleted message.
 func setFileHeaders(x *httpapi.Exchange, f *File) {
 	h := &x.Ctx.Response.Header
-	disposition, name := "inline", map[string]string{}
+	disposition := "inline"
+	name := map[string]string{}
 	if f.Kind == pb.FileMetadata_DOCUMENT || x.Ctx.QueryArgs().Has("download") {
 		disposition = "attachment"
 	}

@@ -124,7 +124,8 @@ func (s *Service) withFileLink(next httpapi.HandlerFunc) httpapi.HandlerFunc {
 		}
 		h := &x.Ctx.Request.Header
 		h.Set(fasthttp.HeaderAuthorization, l.Authorization)
-		if h.Del(httpapi.UserHeader); l.User != "" {
+		h.Del(httpapi.UserHeader)
+		if l.User != "" {
 			h.Set(httpapi.UserHeader, l.User)
 		}
 		return next(x)

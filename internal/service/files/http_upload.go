@@ -148,7 +148,8 @@ func (s *Service) writeUpload(x *httpapi.Exchange, record uploadRow, piece Chunk
 	}
 	c.MarkBusy() // Safe because Service limits concurrent uploads.
 	u, err := s.appendChunk(x.Caller, record, piece)
-	if body.detach(); body.whole {
+	body.detach()
+	if body.whole {
 		_ = x.Ctx.Request.CloseBodyStream() // Cannot fail once the body is fully read.
 	}
 	x.ResetLatency()
@@ -163,7 +164,8 @@ func (s *Service) writeUpload(x *httpapi.Exchange, record uploadRow, piece Chunk
 func parseChecksum(x *httpapi.Exchange, piece *Chunk) *httpapi.Problem {
 	algorithm, encoded, _ := strings.Cut(x.Header("Upload-Checksum"), " ")
 	sum, err := base64.StdEncoding.DecodeString(encoded)
-	switch piece.Sum = sum; {
+	piece.Sum = sum
+	switch {
 	case algorithm == "":
 	case algorithm == "sha1" && err == nil:
 		piece.Hash = sha1.New() //nolint:gosec // See the import.
@@ -180,7 +182,8 @@ func setUploadHeaders(x *httpapi.Exchange, u Upload) {
 	h := &x.Ctx.Response.Header
 	h.Set("Upload-Offset", strconv.FormatUint(u.Offset, 10))
 	h.Set("Upload-Length", strconv.FormatUint(u.Length, 10))
-	if h.Del("Upload-Expires"); !u.Until.IsZero() {
+	h.Del("Upload-Expires")
+	if !u.Until.IsZero() {
 		h.Set("Upload-Expires", u.Until.UTC().Format(http.TimeFormat))
 	}
 }
@@ -194,9 +197,11 @@ func fileProblem(err error) *httpapi.Problem {
 	case errors.Is(err, ErrStalled):
 		p.Status = fasthttp.StatusRequestTimeout
 	case errors.Is(err, ErrDiskFull):
-		p.Status, p.RetryAfter = fasthttp.StatusInsufficientStorage, time.Minute
+		p.Status = fasthttp.StatusInsufficientStorage
+		p.RetryAfter = time.Minute
 	case errors.Is(err, ErrChecksum):
-		p.Status, p.Title = statusChecksum, "Checksum Mismatch"
+		p.Status = statusChecksum
+		p.Title = "Checksum Mismatch"
 		return p
 	}
 	p.Title = fasthttp.StatusMessage(p.Status)
@@ -237,11 +242,13 @@ func (b *uploadBody) Read(to []byte) (n int, err error) {
 	if err = errors.Join(b.conn.SetReadDeadline(b.speedCheck.deadline(began)), b.ctx.Err()); err != nil {
 		return 0, err
 	}
-	if err = io.EOF; b.stream != nil {
+	err = io.EOF
+	if b.stream != nil {
 		n, err = b.stream.Read(to)
 	}
 	b.speedCheck.record(n, time.Since(began))
-	if b.bytes += int64(n); err == io.EOF {
+	b.bytes += int64(n)
+	if err == io.EOF {
 		if b.bytes < b.announced { // fasthttp does not detect a truncated body.
 			return n, io.ErrUnexpectedEOF
 		}

@@ -39,7 +39,8 @@ func (s *Service) recordLoss(name string, l loss) error {
 		known = true
 	}
 	if known && !old.corrupt {
-		if s.losses.objects[name] = l; l.corrupt && s.clustered() {
+		s.losses.objects[name] = l
+		if l.corrupt && s.clustered() {
 			s.Peers.Repair()
 		}
 	}

@@ -50,13 +50,15 @@ func (r *blockReader) ReadAt(p []byte, at int64) (n int, err error) {
 			}
 		}
 		copied := copy(p[n:], r.recent[0].data[at-r.recent[0].at:])
-		n, at = n+copied, at+int64(copied)
+		n = n + copied
+		at = at + int64(copied)
 	}
 	return n, nil
 }
 
 func (r *blockReader) fetch(at int64) (block, error) {
-	if r.requestsLeft--; r.requestsLeft < 0 {
+	r.requestsLeft--
+	if r.requestsLeft < 0 {
 		return block{}, ErrScattered
 	}
 	data := make([]byte, min(blockBytes, r.file.Bytes-at))

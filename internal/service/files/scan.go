@@ -65,7 +65,9 @@ func (s *Service) scan(e entity.JournalEntry) error {
 	if err != nil || waits.File == nil {
 		return err
 	}
-	sc, f, owner := s.scanners.Of(s.Tenants.Get(e.Ref.Tenant)), waits.File, entity.Caller{Tenant: e.Ref.Tenant, User: waits.UserId, Number: e.Ref.ID}
+	sc := s.scanners.Of(s.Tenants.Get(e.Ref.Tenant))
+	f := waits.File
+	owner := entity.Caller{Tenant: e.Ref.Tenant, User: waits.UserId, Number: e.Ref.ID}
 	if sc == nil {
 		return nil // The tenant has been removed.
 	}
@@ -83,7 +85,8 @@ func (s *Service) scan(e entity.JournalEntry) error {
 	case s.group.Context().Err() != nil:
 		return entity.ErrServerStopping
 	case err != nil:
-		if s.metrics.count(scannerDown); !wasDown {
+		s.metrics.count(scannerDown)
+		if !wasDown {
 			s.Log.Warn("file scanner failed; new files stay quarantined", "tenant", sc.tenant, "error", err)
 		}
 	case judged.Refused:

@@ -104,7 +104,8 @@ func New(deps Deps) (*Service, error) {
 	}
 	s := &Service{Deps: deps, opened: time.Now(), metrics: m, group: workgroup.New(deps.Log)}
 	s.scanners = tenancy.NewSlot(s.newScanner)
-	s.cleaner.MemoryBytes, s.losses.objects = deps.MemoryBytes, map[string]loss{}
+	s.cleaner.MemoryBytes = deps.MemoryBytes
+	s.losses.objects = map[string]loss{}
 	s.cleaner.Limiter, s.delays = deps.Tenants.Limiter(), ratelimit.NewBuckets[ratelimit.User]()
 	s.cleaner.Init()
 	s.transfers, s.linkDownloads = newTransferPools(deps.Tenants.Limiter(), deps.MaxTransfers)
@@ -114,7 +115,8 @@ func New(deps Deps) (*Service, error) {
 
 // Serve starts the service. link returns the URL from which a scanner can download a file.
 func (s *Service) Serve(node Node, link func(owner entity.Caller, ref string) string) {
-	s.node, s.link = node, link
+	s.node = node
+	s.link = link
 	s.group.MarkReady()
 	s.group.Go(s.probe) // Runs until the store responds or Stop is called.
 }

@@ -63,7 +63,8 @@ type stagingWriter struct {
 }
 
 func (w *stagingWriter) Write(p []byte) (int, error) {
-	if w.unsynced += len(p); w.unsynced > checkpointBytes {
+	w.unsynced += len(p)
+	if w.unsynced > checkpointBytes {
 		w.unsynced = len(p)
 		if err := errors.Join(w.service.group.Context().Err(), w.service.requireDiskSpace(0), w.file.Sync()); err != nil {
 			return 0, err

@@ -131,7 +131,9 @@ func (s *Service) lockUpload(who entity.Caller, record uploadRow) (*upload, erro
 		return nil, err
 	}
 	u.uploader = found.Account
-	u.row, u.durable, u.key = found.File, found.File.Received, found.File.Key
+	u.row = found.File
+	u.durable = found.File.Received
+	u.key = found.File.Key
 	if len(u.key) == 0 && u.durable == 0 && u.row.Promised == "" {
 		u.key = s.newKey() // The first progress report commits it, before anything depends on it.
 	}
@@ -266,7 +268,8 @@ func (u *upload) bodyError(err error) error {
 // checkpoint syncs the upload and commits its offset up to end. It never commits the final byte, so that a
 // client can retry a failed completion by resending that byte.
 func (u *upload) checkpoint(end uint64) error {
-	if end = min(end, u.row.Length-1); end <= u.durable {
+	end = min(end, u.row.Length-1)
+	if end <= u.durable {
 		return nil
 	}
 	err := u.file.Sync()

@@ -122,7 +122,8 @@ func (s *Service) writeAll(c entity.Ref) error {
 			_ = w.CloseWithError(err) // Closing a pipe never fails.
 		})
 		err = errors.Join(s.store(c, job.Copy, r), r.Close())
-		if exporter.Wait(); err != nil {
+		exporter.Wait()
+		if err != nil {
 			return err
 		}
 	}
@@ -130,7 +131,8 @@ func (s *Service) writeAll(c entity.Ref) error {
 
 // store splits an archive into parts, and marks the copy as ready once all are durable.
 func (s *Service) store(c entity.Ref, cp *pb.DataCopy, archive io.Reader) error {
-	hash, size := sha256.New(), uint64(0)
+	hash := sha256.New()
+	size := uint64(0)
 	r := bufio.NewReader(io.TeeReader(archive, hash))
 	for index := range uint32(maxParts) {
 		part, err := s.storePart(c, cp, index, io.LimitReader(r, partBytes))

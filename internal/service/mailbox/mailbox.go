@@ -121,7 +121,8 @@ func (s *Service) send(ctx context.Context, caller entity.Caller, req *pb.SendEn
 		if err != nil {
 			return nil, err
 		}
-		resp.Missing, resp.Full = appendAddresses(resp.Missing, user, result.Missing), appendAddresses(resp.Full, user, result.Full)
+		resp.Missing = appendAddresses(resp.Missing, user, result.Missing)
+		resp.Full = appendAddresses(resp.Full, user, result.Full)
 		if result.NeedsRequest {
 			resp.NeedsRequest = append(resp.NeedsRequest, user)
 		}
@@ -159,7 +160,8 @@ func (s *Service) members(ctx context.Context, caller entity.Caller, id uint64) 
 
 // allow reports whether the caller may send count envelopes to a user now, and charges for them.
 func (s *Service) allow(caller entity.Caller, user string, count int) bool {
-	key, now := pair{ratelimit.UserOf(caller), user}, time.Now()
+	key := pair{ratelimit.UserOf(caller), user}
+	now := time.Now()
 	if s.envelopes.Take(key, envelopeRate, now) > 0 {
 		return false
 	}

@@ -56,7 +56,10 @@ func New(deps Deps) *Service {
 func (s *Service) Run(stop <-chan struct{}) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	go func() { <-stop; cancel() }()
+	go func() {
+		<-stop
+		cancel()
+	}()
 	s.forEachTenant(ctx, s.load)
 	for {
 		began := s.Now()

@@ -45,7 +45,8 @@ func (s *Service) Answer(from *httpapi.RequestInfo, m proto.Message) (proto.Mess
 
 // createPage creates a checkout page, and a customer if the buyer wants to save a card and has none.
 func (s *Service) createPage(ctx context.Context, tenant entity.Tenant, id string, order *pb.PrepareCheckoutResponse) (*payment.Checkout, error) {
-	provider, base := s.provider(tenant, order.Account), s.PublicURL(tenant)
+	provider := s.provider(tenant, order.Account)
+	base := s.PublicURL(tenant)
 	create := func(customer string) (*payment.Checkout, error) {
 		req := payment.CheckoutRequest{
 			Reference: id, Title: order.Title, Currency: order.Currency, Amount: order.Amount, Email: order.Email,

@@ -69,7 +69,8 @@ func (s *Service) Mount(h *httpapi.Server) error {
 func (s *Service) provider(tenant entity.Tenant, merchant *pb.MerchantAccount) payment.Provider {
 	account := payment.Account{Key: merchant.Key, WebhookSecret: merchant.WebhookSecret}
 	if merchant.Fake {
-		account.URL, account.WebhookSecret = s.FakeURL, cmp.Or(account.WebhookSecret, payment.FakeWebhookSecret)
+		account.URL = s.FakeURL
+		account.WebhookSecret = cmp.Or(account.WebhookSecret, payment.FakeWebhookSecret)
 	}
 	return payment.New(account, s.Pool.Transport(limiter.Party{Tenant: tenant}, account.URL != ""))
 }

@@ -16,7 +16,8 @@ import (
 func withTenant(next httpapi.HandlerFunc) httpapi.HandlerFunc {
 	return func(x *httpapi.Exchange) *httpapi.Problem {
 		tenant, err := strconv.ParseUint(x.PathValue("tenant"), 10, 32)
-		if x.Caller = ratelimit.AnonymousCaller(entity.Tenant(tenant), x.ClientIP()); err != nil || x.Policy() == nil {
+		x.Caller = ratelimit.AnonymousCaller(entity.Tenant(tenant), x.ClientIP())
+		if err != nil || x.Policy() == nil {
 			return httpapi.ProblemOf(user.ErrBotNotFound)
 		}
 		return next(x)

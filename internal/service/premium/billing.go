@@ -193,9 +193,11 @@ func billingOf(s *payment.Subscription, plan string) *pb.PremiumBilling {
 	case !s.Active:
 		billing.State = pb.PremiumBilling_PAST_DUE
 	case s.Renews:
-		billing.State, billing.PaidUntil = pb.PremiumBilling_RENEWING, s.PeriodEnd.UnixMilli()
+		billing.State = pb.PremiumBilling_RENEWING
+		billing.PaidUntil = s.PeriodEnd.UnixMilli()
 	default:
-		billing.State, billing.PaidUntil = pb.PremiumBilling_NOT_RENEWING, s.PeriodEnd.UnixMilli()
+		billing.State = pb.PremiumBilling_NOT_RENEWING
+		billing.PaidUntil = s.PeriodEnd.UnixMilli()
 	}
 	return billing
 }

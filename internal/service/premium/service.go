@@ -96,7 +96,8 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (resp pro
 		case *pb.SubscribePremiumRequest:
 			resp, err = op.subscribe(from.Caller, from.Header("Origin"))
 		case *pb.SetPremiumRenewalRequest:
-			resp, err = &pb.SetPremiumRenewalResponse{}, op.setRenewal(from.Caller.Number, req.Renews, errPremiumSubscriptionNotFound)
+			resp = &pb.SetPremiumRenewalResponse{}
+			err = op.setRenewal(from.Caller.Number, req.Renews, errPremiumSubscriptionNotFound)
 		case *pb.RefreshPremiumRequest:
 			resp = &pb.RefreshPremiumResponse{}
 			_, err = op.refresh(from.Caller.Number)

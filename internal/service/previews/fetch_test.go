@@ -65,7 +65,8 @@ func TestParsePage(t *testing.T) {
 // startSite starts a site, and returns a function that fetches one of its pages. The timeout is long,
 // so only the other limits can end a fetch.
 func startSite(t *testing.T, serve http.HandlerFunc) func(path string) (page, error) {
-	site, pool := httptest.NewServer(serve), outbound.NewPool(nil, "")
+	site := httptest.NewServer(serve)
+	pool := outbound.NewPool(nil, "")
 	t.Cleanup(site.Close)
 	t.Cleanup(pool.Close)
 	transport := New(Deps{Config: Config{PrivateHosts: []string{site.Listener.Addr().String()}}, Pool: pool}).transport(limiter.Party{Tenant: 1})
@@ -228,10 +229,12 @@ func TestAcquire(t *testing.T) {
 		{"many users at once", 100, false, maxFetches * 9 / 16}, // The rest is for other tenants.
 		{"many users in sequence", 100, true, 100},
 	} {
-		s, got := New(Deps{}), 0
+		s := New(Deps{})
+		got := 0
 		for i := range uint64(100) {
 			if lease, err := s.acquire(entity.UserCaller(1, fmt.Sprint("user", i%c.users), "phone"), now); err == nil {
-				if got++; c.finishes {
+				got++
+				if c.finishes {
 					lease.Release()
 				}
 			}

@@ -94,7 +94,8 @@ func (s *Service) Mount(h *httpapi.Server) error { return h.Handle(s, "Previews"
 
 // Answer implements httpapi.Handler.
 func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
-	who, address := from.Caller, req.(*pb.FetchPreviewRequest).Url
+	who := from.Caller
+	address := req.(*pb.FetchPreviewRequest).Url
 	if err := conversation.ValidatePreviewURL("url", address); err != nil {
 		return nil, err
 	}
@@ -113,7 +114,9 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	if p.image != nil {
 		if ref, file, err := s.Files.StoreReduced(who, "link-preview", p.image); err == nil {
 			link.Media = &pb.Media{Ref: ref, Mime: file.GetMime(), Bytes: file.GetBytes()}
-			link.Width, link.Height, link.Blur = file.GetWidth(), file.GetHeight(), file.GetBlur()
+			link.Width = file.GetWidth()
+			link.Height = file.GetHeight()
+			link.Blur = file.GetBlur()
 		}
 	}
 	if link.Title == "" && link.Media == nil {

@@ -27,7 +27,8 @@ const (
 // Answer implements httpapi.Handler for InvitePreviews.Get. It is an API method rather than a page, so that the link's
 // token stays out of URLs and the logs of proxies.
 func (s *Service) Answer(from *httpapi.RequestInfo, message proto.Message) (proto.Message, error) {
-	req, network := message.(*pb.GetInvitePreviewRequest), ratelimit.SiteOf(from.From)
+	req := message.(*pb.GetInvitePreviewRequest)
+	network := ratelimit.SiteOf(from.From)
 	if s.visitors.Take(visitorKey{address: network}, pageRate, s.now()) > 0 {
 		return nil, errTooManyInvitePreviews
 	}
@@ -66,7 +67,8 @@ func (s *Service) invitePreview(visitor entity.Caller, req *pb.GetInvitePreviewR
 	}
 	photo, err := io.ReadAll(body)
 	if errors.Join(err, body.Close()) == nil {
-		resp.Photo, resp.PhotoMime = photo, f.Mime
+		resp.Photo = photo
+		resp.PhotoMime = f.Mime
 	}
 	return resp
 }

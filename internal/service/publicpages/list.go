@@ -51,7 +51,8 @@ func (req *Request) Sitemap() ([]byte, *entity.Error) {
 	type url struct {
 		Address string `xml:"loc"`
 	}
-	all, cursor := []url{{req.Origin + Prefix}}, ""
+	all := []url{{req.Origin + Prefix}}
+	cursor := ""
 	for n := 0; n == 0 || n < sitemapPages && cursor != ""; n++ {
 		found, err := req.tribes(cursor)
 		if err != nil {

@@ -53,7 +53,8 @@ func (req *Request) meetup(p *post, seq uint64) *entity.Error {
 }
 
 func (req *Request) date(g *pb.MeetupItem) *occurrence {
-	zone, l := cmp.Or(entity.Zone(g.Zone), time.UTC), req.Language
+	zone := cmp.Or(entity.Zone(g.Zone), time.UTC)
+	l := req.Language
 	d := &occurrence{
 		Path: req.path(g.Seq), Title: g.Title, Zone: zone.String(), Starts: time.UnixMilli(g.StartsAt).In(zone), Ends: time.UnixMilli(g.EndsAt).In(zone),
 		Area: centerOf(g.Area), Cancelled: g.Cancelled, Repeats: g.Date < g.Dates, description: g.Description,
@@ -62,7 +63,8 @@ func (req *Request) date(g *pb.MeetupItem) *occurrence {
 	if l.Day(d.Ends) != l.Day(d.Starts) {
 		until = l.Day(d.Ends) + ", " + until
 	}
-	d.When, d.Weekday = fmt.Sprintf("%s, %s – %s", l.Day(d.Starts), d.Starts.Format("15:04"), until), l.weekdays[d.Starts.Weekday()]
+	d.When = fmt.Sprintf("%s, %s – %s", l.Day(d.Starts), d.Starts.Format("15:04"), until)
+	d.Weekday = l.weekdays[d.Starts.Weekday()]
 	switch {
 	case g.Seats == 0 || g.Cancelled:
 	case g.Going >= g.Seats || g.Waiting > 0:

@@ -36,13 +36,15 @@ type postImage struct {
 
 // post builds the template data for a post. Locations, contacts, voice messages and documents are omitted.
 func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
-	content, at := conversation.MaskSpoilers(item.Content), time.UnixMilli(item.At).UTC()
+	content := conversation.MaskSpoilers(item.Content)
+	at := time.UnixMilli(item.At).UTC()
 	p := &post{
 		Path: req.path(item.Seq), At: at, Day: req.Language.Day(at), Likes: int(item.Likes), Comments: int(item.Comments),
 		words: conversation.PlainText(content),
 	}
 	name := req.name(item.By)
-	p.Author, p.Named = cmp.Or(name, req.Language.Say("A member")), name != ""
+	p.Author = cmp.Or(name, req.Language.Say("A member"))
+	p.Named = name != ""
 	p.Initial, p.Hue = initial(p.Author), hue(p.Author)
 	text := cmp.Or(conversation.TextOf(content), &pb.Text{})
 	marked := func(as string) bool {
@@ -124,7 +126,8 @@ func (req *Request) wholeAlbum(p *post) (next string, err *entity.Error) {
 	if err != nil {
 		return "", err
 	}
-	p.Images, p.More = nil, 0
+	p.Images = nil
+	p.More = 0
 	for _, one := range found.Items {
 		p.Images = req.appendImage(p.Images, req.Seq, one.Item, one.Caption)
 	}

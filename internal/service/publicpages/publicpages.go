@@ -104,7 +104,8 @@ func (req *Request) Page() ([]byte, *entity.Error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.Summary = cmp.Or(p.Summary, req.Language.Count("Members: %d", p.Tribe.Members)); p.Image != "" {
+	p.Summary = cmp.Or(p.Summary, req.Language.Count("Members: %d", p.Tribe.Members))
+	if p.Image != "" {
 		p.Image = req.Origin + p.Image
 	}
 	p.Data = req.structuredData(p)

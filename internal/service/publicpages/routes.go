@@ -137,7 +137,8 @@ func (s *Service) serveProcessors(x *httpapi.Exchange) *httpapi.Problem {
 	if !found {
 		return pageNotFound(x)
 	}
-	language, r := languageOf(x), s.Processors(tenant)
+	language := languageOf(x)
+	r := s.Processors(tenant)
 	if i := slices.IndexFunc(Languages, func(l *Language) bool { return l.Code == string(args.Peek("language")) }); i >= 0 {
 		language = Languages[i]
 	}
@@ -149,12 +150,14 @@ func (s *Service) serveProcessors(x *httpapi.Exchange) *httpapi.Problem {
 // parsePublicPath parses the path of a public page or image, accepting only its canonical form. place is
 // empty for the tribe list and the sitemap.
 func parsePublicPath(path string) (place *pb.FilePlace, ok bool) {
-	if place = (&pb.FilePlace{}); path == Prefix || path == SitemapPath {
+	place = (&pb.FilePlace{})
+	if path == Prefix || path == SitemapPath {
 		return place, true
 	}
 	parts := strings.Split(strings.TrimPrefix(path, Prefix), "/")
 	if last := len(parts) - 1; last > 0 && conversation.IsFile(parts[last]) {
-		place.Ref, parts = parts[last], parts[:last]
+		place.Ref = parts[last]
+		parts = parts[:last]
 	}
 	numbers := []*uint64{&place.ConversationId, &place.Seq}
 	for i, part := range parts {
@@ -172,7 +175,8 @@ func (s *Service) servePublic(x *httpapi.Exchange, sites []Site, place *pb.FileP
 	from := ratelimit.SiteOf(x.ClientIP()).Addr() // Group by network, so that using many addresses gains no extra transfer slots.
 	for _, site := range sites {
 		var p *httpapi.Problem
-		if x.Caller = ratelimit.AnonymousCaller(site.Tenant, from); place.Ref != "" {
+		x.Caller = ratelimit.AnonymousCaller(site.Tenant, from)
+		if place.Ref != "" {
 			p = s.servePublicImage(x, place)
 		} else {
 			p = s.servePublicPage(x, &Request{Origin: site.origin(), Client: s.Client, Tribe: place.ConversationId, Seq: place.Seq})
@@ -188,7 +192,8 @@ func (s *Service) servePublicPage(x *httpapi.Exchange, pageReq *Request) *httpap
 	var failed *httpapi.Problem
 	pageReq.After, pageReq.Language = string(x.Ctx.QueryArgs().Peek("after")), languageOf(x)
 	pageReq.Query = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
-		if reply, failed = x.Call(req); failed == nil {
+		reply, failed = x.Call(req)
+		if failed == nil {
 			return reply, nil
 		}
 		if failed.Status == fasthttp.StatusNotFound {
@@ -196,16 +201,19 @@ func (s *Service) servePublicPage(x *httpapi.Exchange, pageReq *Request) *httpap
 		}
 		return nil, entity.ErrInternal
 	}
-	write, kind := pageReq.Page, htmlType
+	write := pageReq.Page
+	kind := htmlType
 	if x.Path() == SitemapPath {
-		write, kind = pageReq.Sitemap, "application/xml; charset=utf-8"
+		write = pageReq.Sitemap
+		kind = "application/xml; charset=utf-8"
 	}
 	body, err := write()
 	if err != nil {
 		return failed
 	}
 	setHTMLHeaders(x)
-	if x.Ctx.SetContentType(kind); !unchanged(x, httpapi.ETagOf(body)) {
+	x.Ctx.SetContentType(kind)
+	if !unchanged(x, httpapi.ETagOf(body)) {
 		if x.AcceptsEncoding("gzip") {
 			x.Ctx.Response.Header.Set(fasthttp.HeaderContentEncoding, "gzip")
 			body = fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestSpeed)
@@ -259,13 +267,15 @@ func setHTMLHeaders(x *httpapi.Exchange) {
 
 // languageOf returns the supported language that best matches Accept-Language.
 func languageOf(x *httpapi.Exchange) *Language {
-	best, most := Languages[0], 0.0
+	best := Languages[0]
+	most := 0.0
 	for item := range strings.SplitSeq(x.Header(fasthttp.HeaderAcceptLanguage), ",") {
 		name, parameters, _ := strings.Cut(item, ";")
 		code, _, _ := strings.Cut(strings.TrimSpace(name), "-")
 		for _, l := range Languages {
 			if q := httpapi.Quality(parameters); strings.EqualFold(code, l.Code) && q > most {
-				best, most = l, q
+				best = l
+				most = q
 			}
 		}
 	}

@@ -32,7 +32,8 @@ func (req *Request) structuredData(p *page) []object {
 		all = append(all, posting)
 	}
 	for _, thing := range all {
-		if thing["@context"] = "https://schema.org"; p.Image != "" {
+		thing["@context"] = "https://schema.org"
+		if p.Image != "" {
 			thing["image"] = p.Image
 		}
 	}

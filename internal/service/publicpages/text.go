@@ -48,17 +48,22 @@ const maxSpans = 100
 
 // spans splits text into plain and linked spans, using both link entities and detected URLs.
 func spans(text *pb.Text) (all []span) {
-	units, done := utf16.Encode([]rune(text.Text)), 0
+	units := utf16.Encode([]rune(text.Text))
+	done := 0
 	for _, e := range slices.SortedFunc(slices.Values(text.Entities), func(a, b *pb.TextEntity) int { return cmp.Compare(a.Offset, b.Offset) }) {
-		from, to := int(e.Offset), int(e.Offset)+int(e.Length)
+		from := int(e.Offset)
+		to := int(e.Offset) + int(e.Length)
 		address := webAddress(e.Value)
 		if e.Type != "link" || address == nil || from < done || to > len(units) {
 			continue
 		}
-		if all, done = appendPlain(all, string(utf16.Decode(units[done:from]))), from; len(all) >= maxSpans {
+		all = appendPlain(all, string(utf16.Decode(units[done:from])))
+		done = from
+		if len(all) >= maxSpans {
 			break
 		}
-		all, done = append(all, span{string(utf16.Decode(units[from:to])), address.String()}), to
+		all = append(all, span{string(utf16.Decode(units[from:to])), address.String()})
+		done = to
 	}
 	return appendPlain(all, string(utf16.Decode(units[done:])))
 }
@@ -78,7 +83,8 @@ func appendPlain(all []span, text string) []span {
 			link = "https://" + link
 		}
 		if address := webAddress(link); address != nil {
-			all, done = append(all, span{Text: text[done:from]}, span{text[from:next], address.String()}), next
+			all = append(all, span{Text: text[done:from]}, span{text[from:next], address.String()})
+			done = next
 		}
 	}
 	if done < len(text) {

@@ -13,9 +13,11 @@ func TestSpans_LimitLinksAndKeepText(t *testing.T) {
 		marked.Entities = append(marked.Entities, &pb.TextEntity{Type: "link", Offset: 11 * i, Length: 1, Value: "https://c"})
 	}
 	for _, text := range []*pb.Text{{Text: marked.Text}, marked} {
-		links, words := 0, ""
+		links := 0
+		words := ""
 		for _, s := range spans(text) {
-			if words += s.Text; s.Link != "" {
+			words += s.Text
+			if s.Link != "" {
 				links++
 			}
 		}

@@ -52,7 +52,9 @@ func (a *apns) send(ctx context.Context, p *payload) sendResult {
 		n.Priority = apns2.PriorityHigh
 	}
 	if usesPushKit(p) && p.shows() { // iOS terminates an app that gets a VoIP push and reports no new call.
-		n.DeviceToken, n.Topic, n.PushType = p.Address.VoipToken, a.topic+".voip", apns2.PushTypeVOIP
+		n.DeviceToken = p.Address.VoipToken
+		n.Topic = a.topic + ".voip"
+		n.PushType = apns2.PushTypeVOIP
 	}
 	var response *apns2.Response
 	bearer := a.token.GenerateIfExpired()
@@ -88,7 +90,8 @@ func usesPushKit(p *payload) bool { return p.isCall() && p.Address.VoipToken != 
 // apnsPayload returns the request body. Only a running app can remove a notification, so a
 // retraction also replaces the text, without a sound.
 func apnsPayload(p *payload) *aps.Payload {
-	n, body := p.Notification, aps.NewPayload().Custom("kith", json.RawMessage(p.text))
+	n := p.Notification
+	body := aps.NewPayload().Custom("kith", json.RawMessage(p.text))
 	if usesPushKit(p) && p.shows() {
 		return body
 	}

@@ -75,10 +75,12 @@ func (w *Worker) badgeOf(e deviceKey) (unread uint64, counted bool) {
 func (all *badgeCache) of(who entity.Ref) (b *badge, isRecent bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if b = all.recent[who]; b != nil {
+	b = all.recent[who]
+	if b != nil {
 		return b, true
 	}
-	if b = all.older[who]; b == nil {
+	b = all.older[who]
+	if b == nil {
 		b = &badge{}
 	}
 	if all.recent == nil {
@@ -92,7 +94,8 @@ func (all *badgeCache) of(who entity.Ref) (b *badge, isRecent bool) {
 func (all *badgeCache) grow(dialogs int) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if all.weight += dialogs; all.weight > maxCachedDialogs {
+	all.weight += dialogs
+	if all.weight > maxCachedDialogs {
 		all.recent, all.older, all.weight = nil, all.recent, 0
 	}
 }

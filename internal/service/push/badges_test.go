@@ -32,20 +32,25 @@ func (fx *fixture) listed(user string) (unread uint64) {
 
 func TestBadge_MatchesApp(t *testing.T) {
 	t.Parallel()
-	fx, rng := newFixture(t, Config{}, nil), rand.New(rand.NewPCG(1, 2))
+	fx := newFixture(t, Config{}, nil)
+	rng := rand.New(rand.NewPCG(1, 2))
 	ids := []uint64{fx.direct("bob"), fx.group("bob"), fx.group("bob"), fx.group("bob")}
 	text := pb.TextContent("hello")
 	request := fx.call("stranger", &pb.OpenDirectRequest{UserId: "bob"}).(*pb.OpenDirectResponse).ConversationId
 	fx.call("stranger", &pb.SendRequest{ConversationId: request, Content: text})
-	last, seen := map[uint64]uint64{}, map[uint64]bool{}
+	last := map[uint64]uint64{}
+	seen := map[uint64]bool{}
 	for step := range 600 {
-		id, who, on := ids[rng.IntN(len(ids))], "bob/tablet", rng.IntN(3) == 0
+		id := ids[rng.IntN(len(ids))]
+		who := "bob/tablet"
+		on := rng.IntN(3) == 0
 		var req proto.Message
 		switch rng.IntN(16) {
 		case 0:
 			req = &pb.MarkReadRequest{ConversationId: id, Seq: last[id]}
 		case 1:
-			who, req = "ann", &pb.RevokeRequest{ConversationId: id, Seq: last[id]}
+			who = "ann"
+			req = &pb.RevokeRequest{ConversationId: id, Seq: last[id]}
 		case 2:
 			req = &pb.DeleteRequest{ConversationId: id, Seqs: []uint64{last[id]}}
 		case 3: // A mute ends without a write.
@@ -57,9 +62,11 @@ func TestBadge_MatchesApp(t *testing.T) {
 		case 6:
 			req = &pb.LeaveRequest{ConversationId: id}
 		case 7, 8:
-			who, req = "ann", &pb.InviteRequest{ConversationId: id, UserIds: []string{"bob"}}
+			who = "ann"
+			req = &pb.InviteRequest{ConversationId: id, UserIds: []string{"bob"}}
 		case 9:
-			who, req = "bob", &pb.SendRequest{ConversationId: id, Content: text}
+			who = "bob"
+			req = &pb.SendRequest{ConversationId: id, Content: text}
 		default:
 			last[id] = fx.say(id, "hello")
 		}
@@ -69,7 +76,8 @@ func TestBadge_MatchesApp(t *testing.T) {
 		}
 		fx.until("all tells have arrived", fx.host.Settled)
 		least, got, most := fx.listed("bob"), fx.badge("bob"), fx.listed("bob") // A mute may end in between.
-		if seen[got] = true; got < least || got > most {
+		seen[got] = true
+		if got < least || got > most {
 			t.Fatalf("after step %d, %T %v, the badge is %d, want %d", step, req, req, got, most)
 		}
 	}

@@ -24,7 +24,8 @@ type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
 // rateLimited wraps dial with the rate limit for connections to unknown push services.
 func (dial dialer) rateLimited(now func() time.Time) dialer {
-	dials, rate := ratelimit.NewBuckets[unknownService](), ratelimit.Rate{Each: dialInterval, Burst: dialBurst}
+	dials := ratelimit.NewBuckets[unknownService]()
+	rate := ratelimit.Rate{Each: dialInterval, Burst: dialBurst}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if ctx.Value(unknownService{}) != nil && dials.Take(unknownService{}, rate, now()) > 0 {
 			return nil, &net.OpError{Op: "dial", Err: errors.New("connection rate limit exceeded for unknown push services")}

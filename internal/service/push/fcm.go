@@ -111,7 +111,8 @@ func (f *fcm) accessToken(ctx context.Context) (token *oauth2.Token, failure sen
 	case <-ctx.Done():
 		return nil, sendResult{outcome: outbound.Timeout, retry: true}
 	}
-	if token = f.token.Load(); token != nil && time.Until(token.Expiry) > accessTokenMargin {
+	token = f.token.Load()
+	if token != nil && time.Until(token.Expiry) > accessTokenMargin {
 		return token, sendResult{}
 	}
 	a := f.account

@@ -110,7 +110,8 @@ func (fx *fixture) start() {
 	})
 	must(fx.t, err)
 	fx.worker.attemptTimeout = testTimeout // No test depends on how fast the machine is.
-	fx.worker.net.any.ResponseHeaderTimeout, fx.worker.net.any.TLSHandshakeTimeout = 0, 0
+	fx.worker.net.any.ResponseHeaderTimeout = 0
+	fx.worker.net.any.TLSHandshakeTimeout = 0
 	if fx.prepare != nil {
 		fx.prepare(fx.worker)
 	}
@@ -253,7 +254,8 @@ func newFakeProvider(t testing.TB, secure bool) *fakeProvider {
 		case <-r.Context().Done():
 		}
 	}))
-	if s.EnableHTTP2 = secure; secure {
+	s.EnableHTTP2 = secure
+	if secure {
 		s.StartTLS()
 	} else {
 		s.Start()

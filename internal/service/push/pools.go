@@ -110,9 +110,12 @@ func (w *Worker) enter(s *sender, key poolKey) bool {
 		return false
 	}
 	s.slot = slot
-	w.pools[key], s.pool, s.unproven = pool, pool, unproven
+	w.pools[key] = pool
+	s.pool = pool
+	s.unproven = unproven
 	pool.senders++
-	if s.recipient = s.tenant.recipients[s.user]; s.recipient == nil {
+	s.recipient = s.tenant.recipients[s.user]
+	if s.recipient == nil {
 		s.recipient = &recipient{unproven: make(semaphore, maxUnprovenPerUser)}
 		s.tenant.recipients[s.user] = s.recipient
 	}
@@ -130,10 +133,12 @@ func (w *Worker) leave(s *sender) {
 	if s.unproven {
 		s.tenant.unprovenSenders--
 	}
-	if s.recipient.senders--; s.recipient.senders == 0 {
+	s.recipient.senders--
+	if s.recipient.senders == 0 {
 		delete(s.tenant.recipients, s.user)
 	}
-	if pool.senders--; pool.senders == 0 && !pool.key.isKnown() && (!pool.responsive || len(w.pools) > maxIdlePools) {
+	pool.senders--
+	if pool.senders == 0 && !pool.key.isKnown() && (!pool.responsive || len(w.pools) > maxIdlePools) {
 		delete(w.pools, pool.key)
 	}
 }
@@ -212,8 +217,10 @@ func (w *Worker) updateHealth(s *sender, a sendResult, took time.Duration) {
 	pool := s.pool
 	w.mu.Lock()
 	was := pool.failing
-	if pool.timeouts++; a.status != 0 && took <= responsiveWithin {
-		pool.responsive, pool.timeouts = true, 0
+	pool.timeouts++
+	if a.status != 0 && took <= responsiveWithin {
+		pool.responsive = true
+		pool.timeouts = 0
 	}
 	pool.responsive = pool.responsive && pool.timeouts < maxTimeouts
 	pool.failing = a.retry || was && a.outcome != accepted

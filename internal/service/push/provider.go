@@ -120,7 +120,8 @@ func (c *httpClient) post(ctx context.Context, private bool, url string, header 
 // The library gets a buffered response without headers, so it follows no redirect.
 func (c *httpClient) do(ctx context.Context, private bool, request func(*http.Client) error) (result sendResult) {
 	err := request(&http.Client{Transport: roundTripFunc(func(req *http.Request) (*http.Response, error) {
-		if result = c.roundTrip(req.Clone(ctx), private); result.status == 0 {
+		result = c.roundTrip(req.Clone(ctx), private)
+		if result.status == 0 {
 			return nil, errors.New(result.outcome)
 		}
 		return &http.Response{StatusCode: result.status, Body: io.NopCloser(bytes.NewReader(result.body))}, nil
@@ -155,11 +156,13 @@ func (c *httpClient) roundTrip(req *http.Request, private bool) sendResult {
 	case a.status >= 200 && a.status <= 299:
 		a.outcome = accepted
 	case a.status == http.StatusTooManyRequests:
-		a.outcome, a.retry = throttled, true
+		a.outcome = throttled
+		a.retry = true
 	case a.status >= 300 && a.status <= 499:
 		a.outcome = refused
 	default:
-		a.outcome, a.retry = serverError, true
+		a.outcome = serverError
+		a.retry = true
 	}
 	a.afterSeconds = uint32(outbound.RetryAfter(resp.Header, c.now(), math.MaxUint32*time.Second) / time.Second)
 	return a
@@ -167,14 +170,18 @@ func (c *httpClient) roundTrip(req *http.Request, private bool) sendResult {
 
 // asGone marks the push token as invalid, so that it is deleted.
 func (a sendResult) asGone() sendResult {
-	a.outcome, a.dead, a.retry = gone, true, false
+	a.outcome = gone
+	a.dead = true
+	a.retry = false
 	return a
 }
 
 // asUnauthorized marks the result as a configuration error. The notification is retried, so it can be
 // delivered once the operator fixes the problem.
 func (a sendResult) asUnauthorized() sendResult {
-	a.outcome, a.retry, a.err = unauthorized, true, errors.New("provider rejected the key or settings")
+	a.outcome = unauthorized
+	a.retry = true
+	a.err = errors.New("provider rejected the key or settings")
 	return a
 }
 

@@ -70,7 +70,8 @@ func TestFCM_RequestFormat(t *testing.T) {
 		t.Errorf("the request for a token is %v with %v", form, assertion.Claims)
 	}
 	r := s.next().reply(http.StatusOK, `{"name":"projects/acme-1/messages/1"}`)
-	if r.wantHeader(t, "Authorization", "Bearer ya29.x"); r.URL.Path != "/v1/projects/acme-1/messages:send" {
+	r.wantHeader(t, "Authorization", "Bearer ya29.x")
+	if r.URL.Path != "/v1/projects/acme-1/messages:send" {
 		t.Errorf("the path is %s", r.URL.Path)
 	}
 	var sent struct {
@@ -92,14 +93,16 @@ func TestFCM_RequestFormat(t *testing.T) {
 	fx.say(id, "the access token is used again")
 	s.next().reply(http.StatusNotFound, `{"error":{"code":404,"status":"NOT_FOUND","details":[
 		{"@type":"type.googleapis.com/google.firebase.fcm.v1.FcmError","errorCode":"UNREGISTERED"}]}}`).wantHeader(t, "Authorization", "Bearer ya29.x")
-	if fx.counted("fcm", gone, 1); fx.registered("bob") {
+	fx.counted("fcm", gone, 1)
+	if fx.registered("bob") {
 		t.Error("a token that is unregistered was kept")
 	}
 
 	fx.register("cat", &pb.PushAddress{Provider: pb.PushAddress_FCM, Token: "cat:APA91"})
 	fx.say(fx.direct("cat"), "the project is wrong")
 	s.next().reply(http.StatusNotFound, `{"error":{"code":404,"status":"NOT_FOUND","message":"cat:APA91"}}`, "Retry-After", "3600")
-	if fx.counted("fcm", unauthorized, 1); !fx.registered("cat") {
+	fx.counted("fcm", unauthorized, 1)
+	if !fx.registered("cat") {
 		t.Error("a wrong project has ended a token")
 	}
 	if log := fx.logged.String(); !strings.Contains(log, "push provider failing") || strings.Contains(log, "APA91") {
@@ -124,7 +127,8 @@ func TestAPNs_RequestFormat(t *testing.T) {
 	r.wantHeader(t, "apns-priority", "10")
 	token, err := jwt.Parse(strings.TrimPrefix(r.Header.Get("authorization"), "bearer "), func(*jwt.Token) (any, error) { return &key.PublicKey, nil },
 		jwt.WithValidMethods([]string{"ES256"}), jwt.WithIssuer("DEF123GHIJ"))
-	if must(t, err); token.Header["kid"] != "ABC123DEFG" || token.Claims.(jwt.MapClaims)["iat"] == nil {
+	must(t, err)
+	if token.Header["kid"] != "ABC123DEFG" || token.Claims.(jwt.MapClaims)["iat"] == nil {
 		t.Errorf("the token has %v and %v", token.Header, token.Claims)
 	}
 	wantJSON(t, r.body, fmt.Sprintf(`{"aps":{"alert":{"title":"ann","body":"Lunch?"},"badge":1,"sound":"default","thread-id":"c:%d"},"kith":%s}`,
@@ -137,7 +141,8 @@ func TestAPNs_RequestFormat(t *testing.T) {
 	wantJSON(t, back.body, fmt.Sprintf(`{
 		"aps":{"alert":{"body":%[3]q},"badge":0,"thread-id":"c:%[1]d","content-available":1,"interruption-level":"passive"},
 		"kith":{"type":"retract","tag":"c:%[1]d","conversation_id":%[1]d,"seq":%[2]d,"body":%[3]q}}`, id, seq, "This message was deleted."))
-	if fx.counted("apns", gone, 1); fx.registered("bob") {
+	fx.counted("apns", gone, 1)
+	if fx.registered("bob") {
 		t.Error("a token that is unregistered was kept")
 	}
 }
@@ -183,7 +188,8 @@ func TestAPNs_OnlyRingingUsesVoIPToken(t *testing.T) {
 
 func TestWebhook_RingsWithoutDelay(t *testing.T) {
 	t.Parallel()
-	s, secret := newFakeProvider(t, false), "whsec_"+strings.Repeat("c2VjcmV0", 6)
+	s := newFakeProvider(t, false)
+	secret := "whsec_" + strings.Repeat("c2VjcmV0", 6)
 	fx := newFixture(t, Config{Wait: maxWait, Webhook: Webhook{URL: s.URL, Secret: secret, InsecureHTTP: true, InsecurePrivateAddresses: true}}, nil)
 	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_WEBHOOK, Token: "huawei:1"})
 	fx.call("bob", &pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Language: "zh"}})
@@ -195,7 +201,8 @@ func TestWebhook_RingsWithoutDelay(t *testing.T) {
 		Type string
 		Data struct{ Notification json.RawMessage }
 	}
-	if must(t, json.Unmarshal(s.next().reply(http.StatusOK, "").body, &got)); got.Type != "push.ring" {
+	must(t, json.Unmarshal(s.next().reply(http.StatusOK, "").body, &got))
+	if got.Type != "push.ring" {
 		t.Errorf("type = %q, want push.ring", got.Type)
 	}
 	wantJSON(t, got.Data.Notification, fmt.Sprintf(`{"type":"ring","tag":"call:%d","conversation_id":%[1]d,"title":"ann","body":"视频来电",
@@ -204,9 +211,12 @@ func TestWebhook_RingsWithoutDelay(t *testing.T) {
 
 func TestWebhook_SignedWithTotalBadge(t *testing.T) {
 	t.Parallel()
-	s, secret := newFakeProvider(t, false), "whsec_"+strings.Repeat("c2VjcmV0", 6)
+	s := newFakeProvider(t, false)
+	secret := "whsec_" + strings.Repeat("c2VjcmV0", 6)
 	fx := newFixture(t, Config{Webhook: Webhook{URL: s.URL, Secret: secret, InsecureHTTP: true, InsecurePrivateAddresses: true}}, nil)
-	id, muted, other := fx.direct("bob"), fx.group("bob"), fx.group("bob")
+	id := fx.direct("bob")
+	muted := fx.group("bob")
+	other := fx.group("bob")
 	fx.call("bob", &pb.SetMutedRequest{ConversationId: muted, Until: 1 << 50})
 	fx.say(muted, "not counted")
 	fx.say(other, "counted")
@@ -221,11 +231,13 @@ func TestWebhook_SignedWithTotalBadge(t *testing.T) {
 		Type string
 		Data json.RawMessage
 	}
-	if must(t, json.Unmarshal(r.body, &got)); got.Type != "push.show" {
+	must(t, json.Unmarshal(r.body, &got))
+	if got.Type != "push.show" {
 		t.Errorf("type = %q, want push.show", got.Type)
 	}
 	wantJSON(t, got.Data, `{"tenant":"acme","user_id":"bob","device_id":"phone","token":"huawei:1","notification":`+shownJSON(id, seq, "Lunch?", 2)+`}`)
-	if fx.counted("webhook", gone, 1); fx.registered("bob") {
+	fx.counted("webhook", gone, 1)
+	if fx.registered("bob") {
 		t.Error("a token that is gone was kept")
 	}
 }

@@ -118,7 +118,8 @@ func (w *Worker) round(q *eventQueue) {
 		time.AfterFunc(overloadPause, func() { w.completeEvents(q, 0) })
 		return
 	}
-	q.again, q.cursor = 0, 0
+	q.again = 0
+	q.cursor = 0
 	if err != nil {
 		w.metrics.unread.Inc()
 	}
@@ -133,7 +134,8 @@ func (w *Worker) round(q *eventQueue) {
 func (w *Worker) dueEvents(q *eventQueue) []event {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	n, now := max(1, q.again), time.Now()
+	n := max(1, q.again)
+	now := time.Now()
 	for q.again == 0 && n < len(q.events) && (now.Sub(q.events[n].arrivedAt) >= q.wait/minWaitDivisor || w.events > flushThreshold) {
 		n++
 	}
@@ -146,7 +148,8 @@ func (w *Worker) completeEvents(q *eventQueue, events int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.events -= events
-	if q.events = slices.Delete(q.events, 0, events); len(q.events) == 0 {
+	q.events = slices.Delete(q.events, 0, events)
+	if len(q.events) == 0 {
 		delete(w.queues, q.ref)
 		return
 	}
@@ -165,7 +168,8 @@ func newsOf(events []event) *pb.PushLogRange {
 		case !e.sent:
 			news.Deleted = true
 		case news.Through == 0:
-			news.After, news.Through = e.seq-1, e.seq
+			news.After = e.seq - 1
+			news.Through = e.seq
 		default:
 			news.Through = e.seq
 		}
@@ -183,7 +187,8 @@ func (w *Worker) tellMembers(q *eventQueue, news *pb.PushLogRange) error {
 		if err := w.tellPage(of, news, page.UserIds); err != nil {
 			return err
 		}
-		if q.cursor = page.Cursor; q.cursor == 0 {
+		q.cursor = page.Cursor
+		if q.cursor == 0 {
 			return nil
 		}
 	}

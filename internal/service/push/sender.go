@@ -77,7 +77,10 @@ func (w *Worker) run(s *sender) {
 			return
 		}
 		var report *pb.RecordPushResultRequest
-		if w.group.Try(func() error { report = w.attempt(s); return nil }) != nil {
+		if w.group.Try(func() error {
+			report = w.attempt(s)
+			return nil
+		}) != nil {
 			w.metrics.unread.Inc()
 		}
 		release()
@@ -133,11 +136,13 @@ func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 	case a.dead:
 		report.Outcome = pb.RecordPushResultRequest_DEAD
 	case a.retry:
-		report.Outcome, report.RetryAfterSeconds = pb.RecordPushResultRequest_FAILED, a.afterSeconds
+		report.Outcome = pb.RecordPushResultRequest_FAILED
+		report.RetryAfterSeconds = a.afterSeconds
 	case a.outcome == refused:
 		report.Outcome = pb.RecordPushResultRequest_REFUSED
 	case a.outcome == accepted && composed.Notification.Type != retract:
-		report.Outcome, report.Seq = pb.RecordPushResultRequest_SHOWN, composed.Notification.Seq
+		report.Outcome = pb.RecordPushResultRequest_SHOWN
+		report.Seq = composed.Notification.Seq
 	case a.outcome == accepted:
 		report.Outcome = pb.RecordPushResultRequest_RETRACTED
 	}
@@ -146,7 +151,8 @@ func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 
 // buildPayload translates a notification and adds the unread count for the app's badge.
 func (w *Worker) buildPayload(s *sender, composed *pb.ComposePushResponse) *payload {
-	n, phrase := composed.Notification, composed.Phrase
+	n := composed.Notification
+	phrase := composed.Phrase
 	if translate := w.translators[composed.Language]; translate != nil && phrase != "" {
 		phrase = translate(phrase)
 	}

@@ -44,7 +44,9 @@ func subscription(endpoint string) *pb.PushAddress {
 // decrypt decrypts a request as a browser does.
 func (r *request) decrypt(t testing.TB) []byte {
 	t.Helper()
-	salt, point, sealed := r.body[:16], r.body[21:86], r.body[86:]
+	salt := r.body[:16]
+	point := r.body[21:86]
+	sealed := r.body[86:]
 	own, err := ecdh.P256().NewPrivateKey(decoded(t, browserPrivate))
 	must(t, err)
 	theirs, err := ecdh.P256().NewPublicKey(point)
@@ -152,7 +154,8 @@ func TestWebPush_FitsFourKilobytes(t *testing.T) {
 	forFCM, err := compact(string(p.text))
 	must(t, err)
 	forAPNs, err := json.Marshal(apnsPayload(p))
-	if must(t, err); max(len(r.body), len(forFCM), len(forAPNs)) > 4000 {
+	must(t, err)
+	if max(len(r.body), len(forFCM), len(forAPNs)) > 4000 {
 		t.Errorf("bytes: Web Push %d, FCM %d, APNs %d; want at most 4000", len(r.body), len(forFCM), len(forAPNs))
 	}
 }
@@ -165,7 +168,8 @@ func TestWebPush_NeverDialsPrivateAddress(t *testing.T) {
 		user := fmt.Sprint("user", i)
 		fx.register(user, subscription(strings.Replace(s.URL, "127.0.0.1", host, 1)+"/admin"))
 		fx.say(fx.direct(user), "hello")
-		if fx.counted("web_push", "not_public", float64(i+1)); fx.registered(user) {
+		fx.counted("web_push", "not_public", float64(i+1))
+		if fx.registered(user) {
 			t.Errorf("the endpoint at %s is still registered", host)
 		}
 	}
@@ -188,7 +192,8 @@ func TestWebPush_NoHTTP2ForUnknownServices(t *testing.T) {
 
 func TestWebPush_LimitsDialsToUnknownServices(t *testing.T) {
 	t.Parallel()
-	s, still := newFakeProvider(t, true), time.Now()
+	s := newFakeProvider(t, true)
+	still := time.Now()
 	fx := newFixture(t, Config{}, func(w *Worker) {
 		s.trusted(w)
 		dial := dialer(w.net.any.DialContext).rateLimited(func() time.Time { return still })

@@ -122,7 +122,8 @@ func (w *Worker) newTenant(of *tenancy.Tenant, old *tenant) *tenant {
 		name: of.Name, label: of.Label(), config: c, wait: cmp.Or(c.Wait, defaultWait),
 		browsers: make(semaphore, maxToBrowsers), unproven: make(semaphore, maxUnproven), recipients: map[string]*recipient{},
 	}
-	if t.providers, t.err = c.providers(w.net); t.err == nil {
+	t.providers, t.err = c.providers(w.net)
+	if t.err == nil {
 		t.providers[pb.PushAddress_WEB_PUSH].(*webPush).key = w.deps.Secret.PushKey(of.Number)
 	}
 	for kind := range t.providers { // Initialize the series, so that the failure rate alert has a denominator.

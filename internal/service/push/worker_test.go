@@ -92,7 +92,8 @@ func TestPool_HangingServicesDelayNoOthers(t *testing.T) {
 func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, Config{}, nil).worker
-	tenant, got := w.tenant(1), make(chan string, maxUnproven+1)
+	tenant := w.tenant(1)
+	got := make(chan string, maxUnproven+1)
 	try := func(user, service string) {
 		s := &sender{deviceKey: deviceKey{user: user}, tenant: tenant}
 		w.mu.Lock()
@@ -110,7 +111,8 @@ func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
 		<-got
 	}
 	time.Sleep(50 * time.Millisecond) // For more of them, if they could.
-	if try("ann", "small.example"); <-got != "ann" {
+	try("ann", "small.example")
+	if <-got != "ann" {
 		t.Error("eve has got more than their share")
 	}
 }
@@ -164,7 +166,8 @@ func TestWorker_CountsAbandonedNotifications(t *testing.T) {
 	fx := newFixture(t, Config{}, nil)
 	done := make(chan error, 1)
 	fx.worker.Handle(entity.JournalEntry{Ref: entity.User(1, "bob"), Seq: 1, Type: numberOf(&pb.PushGivenUp{})}, func(err error) { done <- err })
-	if must(t, wait(t, done)); valueOf(fx.worker.metrics.givenUp) != 1 {
+	must(t, wait(t, done))
+	if valueOf(fx.worker.metrics.givenUp) != 1 {
 		t.Errorf("%v were counted, want 1", valueOf(fx.worker.metrics.givenUp))
 	}
 }
@@ -212,7 +215,8 @@ func TestWorker_CoalescesBurst(t *testing.T) {
 	fx.register("bob", subscription(s.URL))
 	id := fx.direct("bob")
 	fx.say(id, "first")
-	first, last := s.next(), uint64(0)
+	first := s.next()
+	last := uint64(0)
 	for i := range 20 {
 		last = fx.say(id, fmt.Sprint("number ", i))
 	}
@@ -229,7 +233,8 @@ func TestWorker_RetractsMessageRevokedInFlight(t *testing.T) {
 	fx.register("bob", subscription(s.URL))
 	id := fx.direct("bob")
 	seq := fx.say(id, "oops")
-	onItsWay, turn := s.next(), fx.queue("bob").Turns
+	onItsWay := s.next()
+	turn := fx.queue("bob").Turns
 	fx.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
 	fx.until("bob has heard of it", func() bool { return fx.queue("bob").Turns > turn })
 	onItsWay.reply(http.StatusCreated, "")
@@ -241,7 +246,8 @@ func TestWorker_RestartNeitherLosesNorRepeats(t *testing.T) {
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
-	direct, group := fx.direct("bob"), fx.group("bob")
+	direct := fx.direct("bob")
+	group := fx.group("bob")
 	fx.say(direct, "before")
 	s.next().want(t, "show", "before").reply(http.StatusCreated, "")
 	fx.counted("web_push", accepted, 1)
@@ -257,7 +263,8 @@ func TestWorker_RestartNeitherLosesNorRepeats(t *testing.T) {
 
 func TestWorker_DefersRecentMessages(t *testing.T) {
 	t.Parallel()
-	w, now := &Worker{}, time.Now()
+	w := &Worker{}
+	now := time.Now()
 	q := &eventQueue{wait: 3 * time.Hour, events: []event{
 		{seq: 4, sent: true, arrivedAt: now.Add(-3 * time.Hour)}, {seq: 5, arrivedAt: now.Add(-2 * time.Hour)},
 		{seq: 6, sent: true, arrivedAt: now.Add(-2 * time.Hour)}, {seq: 7, sent: true, arrivedAt: now},
@@ -265,7 +272,8 @@ func TestWorker_DefersRecentMessages(t *testing.T) {
 	if news := newsOf(w.dueEvents(q)); news.After != 3 || news.Through != 6 || !news.Deleted {
 		t.Errorf("the news are %v, want the messages 4 to 6, and a deletion", news)
 	}
-	if w.events = flushThreshold + 1; len(w.dueEvents(q)) != 4 {
+	w.events = flushThreshold + 1
+	if len(w.dueEvents(q)) != 4 {
 		t.Errorf("in a hurry %d events are ripe, want all", len(w.dueEvents(q)))
 	}
 }

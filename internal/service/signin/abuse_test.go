@@ -67,7 +67,8 @@ func TestAbuse_GuessesAreLimitedWithoutLockout(t *testing.T) {
 				}
 			})
 		}
-		if all.Wait(); checked.Load() != 5 {
+		all.Wait()
+		if checked.Load() != 5 {
 			t.Errorf("%d of 20 guesses at once were checked, want 5", checked.Load())
 		}
 		eve.refused(with(p), entity.Expired)
@@ -101,7 +102,8 @@ func TestAbuse_FloodIsLimited(t *testing.T) {
 				return
 			}
 			fx.calls = nil
-			if eve.refused(&pb.SendCodeRequest{To: to}, entity.Exhausted); fx.calls != nil {
+			eve.refused(&pb.SendCodeRequest{To: to}, entity.Exhausted)
+			if fx.calls != nil {
 				t.Errorf("it has called %v", fx.calls)
 			}
 		})
@@ -188,7 +190,8 @@ func TestRecycledNumber_KnownDeviceOpensIdleAccount(t *testing.T) {
 func TestRecycledNumber_CannotBypassSecondFactor(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, eve := fx.app().signIn(annNumber), fx.stranger(1).signIn("eve@example.org")
+	ann := fx.app().signIn(annNumber)
+	eve := fx.stranger(1).signIn("eve@example.org")
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	p := eve.code(annNumber)
 	eve.refused(&pb.AddCredentialRequest{Proof: p}, entity.Conflict)
@@ -207,7 +210,8 @@ func TestRefresh_ReuseSignsOutDevice(t *testing.T) {
 		return &pb.RefreshRequest{RequestId: id, RefreshToken: token}
 	}
 	for _, wholeDevice := range []bool{true, false} {
-		ann, eve := fx.app().signIn(annMail), fx.stranger(1)
+		ann := fx.app().signIn(annMail)
+		eve := fx.stranger(1)
 		stolen := ann.tokens.RefreshToken
 		ann.tokens = ann.do(refresh("1", stolen)).(*pb.RefreshResponse).Tokens
 		if again := ann.do(refresh("1", stolen)).(*pb.RefreshResponse).Tokens; again.RefreshToken != ann.tokens.RefreshToken || again.RefreshToken == stolen {
@@ -231,7 +235,8 @@ func TestRefresh_ReuseSignsOutDevice(t *testing.T) {
 func TestAbuse_CannotExhaustOwnersCodes(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "codes_per_prefix", 1)
-	ann, laptop := fx.app().signIn(annNumber), fx.app()
+	ann := fx.app().signIn(annNumber)
+	laptop := fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail), Recovery: true})
 	fx.advance(8 * day)
@@ -252,7 +257,8 @@ func TestAbuse_CannotExhaustOwnersCodes(t *testing.T) {
 func TestAbuse_LongCodeWorksAfterExhaustion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, laptop := fx.app().signIn(annNumber), fx.app()
+	ann := fx.app().signIn(annNumber)
+	laptop := fx.app()
 	fx.advance(day)
 	ask := func(a *app) *pb.Proof {
 		return &pb.Proof{Challenge: a.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse).Challenge}
@@ -262,8 +268,10 @@ func TestAbuse_LongCodeWorksAfterExhaustion(t *testing.T) {
 		eve.refused(with(wrong(ask(eve))), entity.Denied)
 	}
 	fx.advance(5 * time.Hour)
-	p, sent := ask(laptop), fx.Mailbox.Codes()
-	if p.Answer = sent[0].Code; len(sent) != 1+5+1 || len(phonenumber.Compact(p.Answer)) != 16 {
+	p := ask(laptop)
+	sent := fx.Mailbox.Codes()
+	p.Answer = sent[0].Code
+	if len(sent) != 1+5+1 || len(phonenumber.Compact(p.Answer)) != 16 {
 		t.Fatalf("the number has got %v, want five more short codes and a long one", sent)
 	}
 	eve := fx.stranger(1)

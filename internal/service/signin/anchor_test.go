@@ -76,7 +76,8 @@ func (a *app) signsInWith(want ...string) {
 	for _, c := range a.list().Credentials {
 		got = append(got, fmt.Sprint(c.Method, " ", c.Label))
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		a.t.Fatalf("the account has %q, want %q", got, want)
 	}
 }
@@ -209,7 +210,8 @@ func TestAnchor_ReplacementWarnsAndLogs(t *testing.T) {
 	if !warned(laptop) || warned(phone) {
 		t.Error("at first only the other device must warn")
 	}
-	if fx.advance(3 * time.Hour); !warned(phone) {
+	fx.advance(3 * time.Hour)
+	if !warned(phone) {
 		t.Error("the phone does not warn when its owner has it back")
 	}
 	phone.takesBack(annMail)
@@ -264,7 +266,8 @@ func TestAnchor_UndoesNewSecondPassword(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	eve := phone.confirms(annMail).locks().app().unlocks(annMail)
 	eve.adds(newNumber)
-	if fx.advance(3 * time.Hour); !phone.list().Former.GetWarn() || !phone.list().Former.SecondPassword {
+	fx.advance(3 * time.Hour)
+	if !phone.list().Former.GetWarn() || !phone.list().Former.SecondPassword {
 		t.Error("the phone does not warn when its owner has it back")
 	}
 	eve.do(&pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}})
@@ -348,7 +351,8 @@ func TestAnchor_IneligibleNames(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			fx, ann := settled(t, annNumber)
-			to, eve := change(ann), fx.stranger(1)
+			to := change(ann)
+			eve := fx.stranger(1)
 			eve.refused(eve.takingBack(to), entity.NotFound)
 			if !eve.finish(with(eve.code(to))).Created {
 				t.Error("it is not free for a new account")
@@ -381,7 +385,8 @@ func TestAnchor_SuspensionBarsFormerEmail(t *testing.T) {
 	fx, eve := settled(t, eveMail)
 	eve.confirms(eveMail).adds(newMail)
 	fx.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
-	again, spare := fx.app(), fx.app().signIn(annMail)
+	again := fx.app()
+	spare := fx.app().signIn(annMail)
 	barred := func() {
 		t.Helper()
 		again.refused(&pb.FinishSignInRequest{Proof: again.code(eveMail), IgnoreFormer: true}, entity.Denied)

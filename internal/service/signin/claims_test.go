@@ -30,7 +30,9 @@ func newClaimFixture(t *testing.T, profile, fault string, settings ...string) *f
 	})
 	fx.server.Tamper = func(method string, out *entity.Outcome) {
 		if fault == "drop "+method {
-			out.Writes, out.Tells, out.Events = nil, nil, nil
+			out.Writes = nil
+			out.Tells = nil
+			out.Events = nil
 		}
 	}
 	return fx
@@ -55,7 +57,8 @@ func (fx *fixture) checkSignIn(prove func(*app) *pb.Proof) error {
 func TestClaims_ExternalSignIn(t *testing.T) {
 	t.Parallel()
 	claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
-		fx, provider := newClaimFixture(t, profile, fault, "sign_in.providers"), fakeProvider(t)
+		fx := newClaimFixture(t, profile, fault, "sign_in.providers")
+		provider := fakeProvider(t)
 		if id, ok := strings.CutPrefix(fault, "client_id="); ok {
 			provider.ClientID = id
 		}
@@ -67,7 +70,8 @@ func TestClaims_ExternalSignIn(t *testing.T) {
 func TestClaims_SignInCall(t *testing.T) {
 	t.Parallel()
 	claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
-		fx, callLog := newClaimFixture(t, profile, fault, "sign_in.phone.calls_from"), make(chan string, 1)
+		fx := newClaimFixture(t, profile, fault, "sign_in.phone.calls_from")
+		callLog := make(chan string, 1)
 		carrier := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			var call struct{ Data struct{ From string } }
 			if err := json.NewDecoder(r.Body).Decode(&call); err != nil {

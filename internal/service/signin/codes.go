@@ -112,8 +112,10 @@ func (rq *request) newCode(req *pb.SendCodeRequest) (*pendingCode, error) {
 	}
 	code.ticket.Notes[noteSIM] = simNotes[false]
 	if c.Method == pb.Credential_PHONE {
-		if code.message.By = bySMS; req.Call {
-			code.message.By, code.reply.Caller = byCall, rq.Phone.CallsFrom
+		code.message.By = bySMS
+		if req.Call {
+			code.message.By = byCall
+			code.reply.Caller = rq.Phone.CallsFrom
 		}
 		if all := rq.Phone.Countries; len(all) > 0 && !slices.ContainsFunc(all, func(country string) bool { return strings.HasPrefix(to, country) }) {
 			return nil, errPhoneCountryNotSupported
@@ -155,7 +157,8 @@ func (rq *request) findRequester(c *pb.Credential, ticket string) (requester, er
 // otherwise the remaining balance would reveal them.
 func (rq *request) payForCode(code *pendingCode, who requester) []budget {
 	daily := rq.dailyBudget(code.credential)
-	general, prefix := []budget{daily}, ""
+	general := []budget{daily}
+	prefix := ""
 	if code.credential.Method == pb.Credential_PHONE {
 		prefix = code.message.To[:prefixBytes]
 		general = append(general, rq.prefixBudget(prefix))
@@ -205,7 +208,8 @@ func (rq *request) sendIfRegistered(code *pendingCode, who requester) error {
 
 // deliverFromReserve delivers a code if a reserve pays for it, and reports whether it was delivered.
 func (rq *request) deliverFromReserve(code *pendingCode, who requester) bool {
-	daily, failures := rq.dailyBudget(code.credential), rq.failureBudget(code.credential.Name)
+	daily := rq.dailyBudget(code.credential)
+	failures := rq.failureBudget(code.credential.Name)
 	from := daily.reserve(existingAccounts)
 	paid := who.registered && rq.spend(from, failures) == nil
 	if !paid && who.urgent {
@@ -234,7 +238,8 @@ func (rq *request) beginCode(code *pendingCode, device string, known bool) (isNe
 		rq.refundUnredeemed(t)
 		return false, err
 	}
-	if code.reply.RetryIn = begun.RetryIn; begun.LongId == 0 {
+	code.reply.RetryIn = begun.RetryIn
+	if begun.LongId == 0 {
 		return true, nil
 	}
 	isNew = begun.LongId == t.Proves.Id

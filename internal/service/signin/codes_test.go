@@ -29,8 +29,10 @@ import (
 func TestCode_SingleUseAndBoundToDevice(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, eve := fx.app(), fx.stranger(1)
-	hers, his := ann.code(annMail), eve.code(annMail)
+	ann := fx.app()
+	eve := fx.stranger(1)
+	hers := ann.code(annMail)
+	his := eve.code(annMail)
 	eve.refused(with(hers), entity.Invalid)
 	eve.refused(with(&pb.Proof{Challenge: his.Challenge, Answer: hers.Answer}), entity.Denied)
 	if first, again := ann.finish(with(hers)).GetTokens(), ann.finish(with(hers)).GetTokens(); first.RefreshToken != again.RefreshToken {
@@ -49,7 +51,8 @@ func TestCode_ConcurrentUseAdmitsOne(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t, "codes_per_day", perDay)
 			fx.app().signIn(annMail)
-			both, challenges := []*app{fx.app(), fx.app()}, map[*app]string{}
+			both := []*app{fx.app(), fx.app()}
+			challenges := map[*app]string{}
 			for _, a := range both {
 				challenges[a] = a.do(&pb.SendCodeRequest{To: annMail}).(*pb.SendCodeResponse).Challenge
 			}
@@ -65,7 +68,8 @@ func TestCode_ConcurrentUseAdmitsOne(t *testing.T) {
 					})
 				}
 			}
-			if all.Wait(); in.Load() != 1 {
+			all.Wait()
+			if in.Load() != 1 {
 				t.Errorf("%d are in, want 1", in.Load())
 			}
 		})
@@ -147,7 +151,8 @@ func TestSignUp_CanBeDisabled(t *testing.T) {
 
 func TestCode_PhoneUsesSignedWebhook(t *testing.T) {
 	t.Parallel()
-	fx, secret := newFixture(t), "whsec_"+strings.Repeat("abcd", 8)
+	fx := newFixture(t)
+	secret := "whsec_" + strings.Repeat("abcd", 8)
 	got := make(chan codeMessage, 1)
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var sent struct{ Data codeMessage }
@@ -184,7 +189,8 @@ func (fx *fixture) mailServer(talk func(net.Conn)) {
 func TestMail_SendsOnlyCodesWithOrigin(t *testing.T) {
 	t.Parallel()
 	const local = "r&d#$'*+/=?^_`{|}~-"
-	fx, mails := newFixture(t), make(chan string, 3)
+	fx := newFixture(t)
+	mails := make(chan string, 3)
 	fx.mailServer(func(c net.Conn) {
 		smtp := textproto.NewConn(c)
 		_ = smtp.PrintfLine("220 ready") // The client reports what fails.
@@ -200,7 +206,8 @@ func TestMail_SendsOnlyCodesWithOrigin(t *testing.T) {
 			_ = smtp.PrintfLine("%s ok", cmp.Or(map[string]string{"QUIT": "221"}[line], "250"))
 		}
 	})
-	ann, eve := fx.app(), fx.stranger(1)
+	ann := fx.app()
+	eve := fx.stranger(1)
 	eve.is.Model, eve.is.Os = "evil.example", "android, says evil.example"
 	for a, want := range map[*app]string{ann: "from: 192.0.2.0/24.", eve: "from: Android, 10.0.1.0/24."} {
 		sent := a.do(&pb.SendCodeRequest{To: local + "@bücher.example"}).(*pb.SendCodeResponse)
@@ -264,7 +271,8 @@ func TestMail_RemoteServerNeedsTLS(t *testing.T) {
 	})
 	elsewhere := strings.Replace(fx.tenant.Mail.Server, "127.0.0.1", "LOCALHOST", 1) // It does not count as this machine.
 	fx.configure(Config{Mail: Mail{Server: elsewhere, From: annMail, User: "kith", Password: password}})
-	if fx.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded); !strings.Contains(fx.logged.String(), "STARTTLS") {
+	fx.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded)
+	if !strings.Contains(fx.logged.String(), "STARTTLS") {
 		t.Errorf("the log says %s", &fx.logged)
 	}
 }

@@ -15,7 +15,8 @@ func (rq *request) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityR
 }
 
 func (rq *request) stopReclaim(req *pb.StopReclaimRequest) (*pb.StopReclaimResponse, error) {
-	object, err := &pb.RejectReclaimRequest{}, error(nil)
+	object := &pb.RejectReclaimRequest{}
+	err := error(nil)
 	if rq.Caller.Key() == "" {
 		object.Proved, err = rq.checkFor(rq.Caller.User, nil, req.Proof)
 	}

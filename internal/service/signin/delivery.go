@@ -74,7 +74,8 @@ type receipt struct {
 // retried.
 func (rq *request) deliver(cm codeMessage, language string) (got receipt, err error) {
 	words := cmp.Or(messageTemplates[language], messageTemplates["en"])
-	switch cm.Tenant = rq.Name; {
+	cm.Tenant = rq.Name
+	switch {
 	case cm.By == byCall:
 		cm.From = rq.Phone.CallsFrom + cm.Code
 	case cm.long:
@@ -222,7 +223,8 @@ type smtpAuth struct {
 
 func (l *smtpAuth) Start(server *smtp.ServerInfo) (string, []byte, error) {
 	local := ratelimit.IsLoopback(server.Name)
-	if l.Auth = smtp.LoginAuth(l.User, l.Password, server.Name, local); slices.Contains(server.Auth, "PLAIN") {
+	l.Auth = smtp.LoginAuth(l.User, l.Password, server.Name, local)
+	if slices.Contains(server.Auth, "PLAIN") {
 		l.Auth = smtp.PlainAuth("", l.User, l.Password, server.Name, local)
 	}
 	return l.Auth.Start(server)

@@ -125,7 +125,8 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	if err != nil {
 		return nil, err
 	}
-	if in.reclaim = in.reclaim || req.Reclaim; in.reclaim && req.UserId != "" && in.user != req.UserId {
+	in.reclaim = in.reclaim || req.Reclaim
+	if in.reclaim && req.UserId != "" && in.user != req.UserId {
 		return nil, errCredentialAccountMismatch
 	}
 	if in.offer != nil {
@@ -147,7 +148,8 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	resp := &pb.FinishSignInResponse{Created: entered.Created, Dormant: entered.Dormant}
 	if more := entered.SecondFactor; more != nil {
 		t := rq.ticket(pb.Ticket_SECOND, in.first)
-		if t.UserId = in.user; in.reclaim {
+		t.UserId = in.user
+		if in.reclaim {
 			t.Notes = []string{in.replaces}
 		}
 		more.Ticket, resp.Next = rq.tickets.seal(t), &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
@@ -187,7 +189,8 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 		ways = slices.DeleteFunc(ways, func(w recoveryOption) bool { return w.Credential.AddedAt > held.AddedAt })
 	}
 	back := chosenAccount(req, ways)
-	switch in.user = at.user; {
+	in.user = at.user
+	switch {
 	case back != "":
 		return signInAttempt{user: back, first: in.first, replaces: cmp.Or(at.user, at.stale)}, nil
 	case !req.Reclaim && !req.IgnoreFormer && len(ways) > 0:

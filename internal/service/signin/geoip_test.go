@@ -56,7 +56,8 @@ func TestGeoIP_FindsCityAndAnomalies(t *testing.T) {
 	})
 	must(t, err)
 	fx := newFixture(t)
-	fx.tenant.GeoIP, fx.tenant.DataCentres = maps, []string{"AS16509"}
+	fx.tenant.GeoIP = maps
+	fx.tenant.DataCentres = []string{"AS16509"}
 	fx.Set(fx.tenant)
 	for i, c := range []struct {
 		network int
@@ -80,7 +81,8 @@ func TestGeoIP_FindsCityAndAnomalies(t *testing.T) {
 	ann := fx.stranger(0).signIn(annMail)
 	ann.do(&pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken})
 	_, link := fx.stranger(2).shows()
-	device, linked := ann.do(&pb.ListDevicesRequest{}).(*pb.ListDevicesResponse).Devices[0], ann.do(link).(*pb.ShowLinkResponse)
+	device := ann.do(&pb.ListDevicesRequest{}).(*pb.ListDevicesResponse).Devices[0]
+	linked := ann.do(link).(*pb.ShowLinkResponse)
 	if device.City != "Leeds, GB" || linked.City != "Sydney, AU" {
 		t.Errorf("the device is in %q and the link from %q, want Leeds and Sydney", device.City, linked.City)
 	}
@@ -97,7 +99,8 @@ func TestGeoIP_RejectsTruncatedFile(t *testing.T) {
 
 func TestSIMSwap_WaitsOnKnownNetwork(t *testing.T) {
 	t.Parallel()
-	fx, codes := newFixture(t), make(chan string, 1)
+	fx := newFixture(t)
+	codes := make(chan string, 1)
 	var swapped atomic.Bool
 	hook := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		var sent struct{ Data codeMessage }
@@ -113,7 +116,8 @@ func TestSIMSwap_WaitsOnKnownNetwork(t *testing.T) {
 		a := fx.app()
 		sent := a.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse)
 		a.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: <-codes}))
-		if lengths[len(sent.Challenge)] = true; (a.list().TrustedAt != 0) != swap || len(lengths) > 1 {
+		lengths[len(sent.Challenge)] = true
+		if (a.list().TrustedAt != 0) != swap || len(lengths) > 1 {
 			t.Errorf("new card: %v; the sign-in is %s, and challenges have the lengths %v", swap, a.lastSignIn(), lengths)
 		}
 	}

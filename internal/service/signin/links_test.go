@@ -23,9 +23,12 @@ func (a *app) reads(link *pb.ShowLinkRequest) *pb.AddCredentialRequest {
 func TestLink_SignsInItsDeviceOnce(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1).signIn("eve@example.org")
+	ann := fx.app().signIn(annMail)
+	laptop := fx.app()
+	eve := fx.stranger(1).signIn("eve@example.org")
 	waits, link := laptop.shows()
-	hers, his := ann.reads(link), eve.reads(link)
+	hers := ann.reads(link)
+	his := eve.reads(link)
 	ann.refused(his, entity.Invalid)
 	ann.do(hers)
 	eve.refused(his, entity.Conflict)
@@ -45,7 +48,8 @@ func TestLink_SignsInItsDeviceOnce(t *testing.T) {
 func TestLink_NeedsSecondFactor(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, laptop := fx.app().signIn(annMail), fx.app()
+	ann := fx.app().signIn(annMail)
+	laptop := fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	waits, link := laptop.shows()
 	ann.do(ann.reads(link))
@@ -67,7 +71,8 @@ func TestLink_AddsNoGuesses(t *testing.T) {
 		a.finish(with(waits))
 		return a
 	}
-	first, guess := linked(), &pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: "wrong"}}
+	first := linked()
+	guess := &pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: "wrong"}}
 	for range 10 {
 		first.refused(guess, entity.Denied)
 	}
@@ -77,7 +82,8 @@ func TestLink_AddsNoGuesses(t *testing.T) {
 func TestLink_ConfirmedDeviceKeepsOwnAttemptLimit(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "device_ttl", 30*day)
-	ann, laptop := fx.app().signIn(annMail), fx.app()
+	ann := fx.app().signIn(annMail)
+	laptop := fx.app()
 	waits, link := laptop.shows()
 	ann.do(ann.reads(link))
 	laptop.finish(with(waits))
@@ -88,7 +94,8 @@ func TestLink_ConfirmedDeviceKeepsOwnAttemptLimit(t *testing.T) {
 	}
 	who := entity.UserCaller(1, laptop.tokens.UserId, laptop.claims().Device)
 	state, err := call[*pb.GetLoginStateResponse](&request{Service: fx.Service, ctx: t.Context()}, who, &pb.GetLoginStateRequest{})
-	if must(t, err); !state.Known {
+	must(t, err)
+	if !state.Known {
 		t.Error("the device shares the attempt limit of unknown devices")
 	}
 }

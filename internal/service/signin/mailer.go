@@ -66,7 +66,8 @@ func NewMailer(log *slog.Logger) *Mailer {
 
 // Serve starts sending with the settings and keys of s.
 func (m *Mailer) Serve(s *Service, node invoke.Submitter) {
-	m.service, m.node = s, node
+	m.service = s
+	m.node = node
 	m.group.MarkReady()
 }
 
@@ -111,7 +112,8 @@ func (m *Mailer) enqueue(e entity.JournalEntry) error {
 func (m *Mailer) attempt(e entity.JournalEntry) error {
 	ctx, cancel := context.WithTimeout(m.group.GraceContext(), noticeTimeout)
 	defer cancel()
-	s, server := m.service, entity.Caller{Tenant: e.Ref.Tenant}
+	s := m.service
+	server := entity.Caller{Tenant: e.Ref.Tenant}
 	pending, err := invoke.Call[*pb.PendingEmailResponse](ctx, m.node, s.Registry, server, &pb.PendingEmailRequest{User: e.Ref.ID, Seq: e.Seq})
 	if err != nil || pending.Notice == nil {
 		return err
@@ -126,7 +128,8 @@ func (m *Mailer) attempt(e entity.JournalEntry) error {
 
 // sendNotice emails a notice. It returns false without an error if a retry cannot help.
 func (s *Service) sendNotice(ctx context.Context, user entity.Ref, pending *pb.PendingEmailResponse) (sent bool, err error) {
-	t, to := s.tenants.Of(s.Tenants.Get(user.Tenant)), s.DecryptEmail(user.Tenant, pending.EncryptedAddress)
+	t := s.tenants.Of(s.Tenants.Get(user.Tenant))
+	to := s.DecryptEmail(user.Tenant, pending.EncryptedAddress)
 	if t == nil || t.Mail.Server == "" || to == "" {
 		return false, nil
 	}

@@ -112,7 +112,8 @@ func (rq *request) checkPasskey(t *pb.Ticket, answer, userID string) (signInAtte
 	if err != nil {
 		return signInAttempt{}, errPasskeyInvalid
 	}
-	t.Proves.Credential.Name, t.Proves.Credential.Uses = rq.sealed("passkey", string(key.ID)), signed.Response.AuthenticatorData.Counter
+	t.Proves.Credential.Name = rq.sealed("passkey", string(key.ID))
+	t.Proves.Credential.Uses = signed.Response.AuthenticatorData.Counter
 	return signInAttempt{user: at.user, first: t.Proves}, nil
 }
 
@@ -125,7 +126,8 @@ func (rq *request) newPasskey(req *pb.NewPasskeyRequest) (*pb.NewPasskeyResponse
 	if err != nil {
 		return nil, err
 	}
-	ring, resp := webAuthnUser{at, cmp.Or(req.Name, at.user)}, &pb.NewPasskeyResponse{}
+	ring := webAuthnUser{at, cmp.Or(req.Name, at.user)}
+	resp := &pb.NewPasskeyResponse{}
 	options, session, err := party.BeginRegistration(ring, webauthn.WithExclusions(webauthn.Credentials(ring.WebAuthnCredentials()).CredentialDescriptors()))
 	if err == nil {
 		resp.Challenge, resp.Options, err = rq.ceremony(pb.Ticket_NEW_PASSKEY, session, options.Response)
@@ -146,7 +148,8 @@ func (rq *request) checkNewPasskey(t *pb.Ticket, answer string) (*pb.VerifiedPro
 	}
 	// Ignore any attestation: none was requested, and its certificates could contain arbitrarily large
 	// keys.
-	made.Response.AttestationObject.Format, made.Response.AttestationObject.AttStatement = string(protocol.AttestationFormatNone), nil
+	made.Response.AttestationObject.Format = string(protocol.AttestationFormatNone)
+	made.Response.AttestationObject.AttStatement = nil
 	key, err := party.CreateCredential(webAuthnUser{account: account{user: rq.Caller.User}}, session, made)
 	if err != nil {
 		return nil, errPasskeyInvalid
@@ -156,7 +159,9 @@ func (rq *request) checkNewPasskey(t *pb.Ticket, answer string) (*pb.VerifiedPro
 		return nil, errPasskeyInvalid
 	}
 	c := t.Proves.Credential
-	c.Name, c.Verifier, c.Uses = rq.sealed("passkey", string(key.ID)), string(public), key.Authenticator.SignCount
+	c.Name = rq.sealed("passkey", string(key.ID))
+	c.Verifier = string(public)
+	c.Uses = key.Authenticator.SignCount
 	return t.Proves, nil
 }
 

@@ -70,7 +70,9 @@ func (a *app) signs(k passkey) *pb.Proof {
 func TestPasskey_BoundToOriginAndOwner(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1).signIn("eve@example.org")
+	ann := fx.app().signIn(annMail)
+	laptop := fx.app()
+	eve := fx.stranger(1).signIn("eve@example.org")
 	_, add := ann.makes("https://evil.example")
 	ann.refused(add, entity.Denied)
 	hers, add := ann.makes(page)

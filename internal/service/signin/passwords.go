@@ -159,7 +159,8 @@ func (rq *request) breached(password string) (found bool) {
 			return errors.Unwrap(err) // Strip the URL, which contains the hash prefix.
 		}
 		all, err := io.ReadAll(io.LimitReader(resp.Body, maxRangeBytes))
-		if found = bytes.Contains(all, []byte(hash[5:])); resp.StatusCode != http.StatusOK {
+		found = bytes.Contains(all, []byte(hash[5:]))
+		if resp.StatusCode != http.StatusOK {
 			err = fmt.Errorf("unexpected status %d", resp.StatusCode)
 		}
 		return errors.Join(err, resp.Body.Close())
@@ -172,7 +173,8 @@ func (rq *request) breached(password string) (found bool) {
 // reveals neither.
 func (rq *request) checkPassword(name string, at account, way pb.Credential_Method, password string) (*pb.VerifiedProof, error) {
 	stored := pb.FindCredential(at.GetCredentials(), way, "")
-	p, guesses := challenge(&pb.Credential{Method: way, Name: stored.GetName()}), rq.sealed("guesses", way.String(), name)
+	p := challenge(&pb.Credential{Method: way, Name: stored.GetName()})
+	guesses := rq.sealed("guesses", way.String(), name)
 	if _, err := rq.beginAttempt(guesses, p, rq.device, at.GetKnown()); err != nil {
 		return nil, err
 	}

@@ -21,7 +21,8 @@ import (
 func TestPassword_CreatesAccount(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
-	ann, eve := fx.app(), fx.stranger(1)
+	ann := fx.app()
+	eve := fx.stranger(1)
 	ann.refused(signUp(&pb.Proof{Name: "gardener", Answer: "short"}), entity.Invalid)
 	ann.finish(signUp(&pb.Proof{Name: "gardener", Answer: "caf\u00e9 au lait"}))
 	eve.refused(signUp(&pb.Proof{Name: "Gardener", Answer: password}), entity.Conflict)
@@ -39,7 +40,8 @@ func TestPassword_CreatesAccount(t *testing.T) {
 
 func TestPassword_RejectsBreached(t *testing.T) {
 	t.Parallel()
-	fx, hash := newFixture(t), fmt.Sprintf("%X", sha1.Sum([]byte(password)))
+	fx := newFixture(t)
+	hash := fmt.Sprintf("%X", sha1.Sum([]byte(password)))
 	list := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/range/"+hash[:5] {
 			fmt.Fprintln(w, hash[5:]+":17")
@@ -50,7 +52,8 @@ func TestPassword_RejectsBreached(t *testing.T) {
 	ann.refused(&pb.SetPasswordRequest{Password: password}, entity.Invalid)
 	ann.do(&pb.SetPasswordRequest{Password: password + "s"})
 	list.Close()
-	if ann.do(&pb.SetPasswordRequest{Password: password}); strings.Contains(fx.logged.String(), hash[:5]) {
+	ann.do(&pb.SetPasswordRequest{Password: password})
+	if strings.Contains(fx.logged.String(), hash[:5]) {
 		t.Errorf("the log says %s", &fx.logged)
 	}
 }
@@ -58,7 +61,8 @@ func TestPassword_RejectsBreached(t *testing.T) {
 func TestSecondPassword_RequiredAndRecoverable(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, laptop := fx.app().signIn(annMail), fx.app()
+	ann := fx.app().signIn(annMail)
+	laptop := fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: "the first one"})
 	ann.refused(&pb.SetPasswordRequest{Password: password, Second: true, Hint: "Correct Horse"}, entity.Invalid)
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -81,12 +85,14 @@ func TestSecondPassword_RequiredAndRecoverable(t *testing.T) {
 func TestSecondPassword_ResetWaitsWeekAndCanBeCanceled(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, laptop := fx.app().signIn(annMail), fx.app()
+	ann := fx.app().signIn(annMail)
+	laptop := fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	for _, stopped := range []bool{true, false} {
 		laptop.do(&pb.ResetSignInRequest{Ticket: laptop.second(laptop.code(annMail), nil).Ticket})
 		fx.advance(7*day - time.Hour)
-		if laptop.signIn(annMail).inside(ann, false); ann.list().ResetAt == 0 {
+		laptop.signIn(annMail).inside(ann, false)
+		if ann.list().ResetAt == 0 {
 			t.Error("the other device does not see the reset")
 		}
 		ann.do(&pb.SetResetRequest{Wanted: !stopped})
@@ -168,7 +174,9 @@ func TestPassword_FloodingNetworksShareOnePlace(t *testing.T) {
 			t.Fatal("two networks share a place before they have used up their tries")
 		}
 	}
-	first, second, innocent := partyOf(1), partyOf(2), partyOf(3)
+	first := partyOf(1)
+	second := partyOf(2)
+	innocent := partyOf(3)
 	if first != second || first == innocent {
 		t.Errorf("the flooding networks are %v and %v, and another is %v; want only the first two to be equal", first, second, innocent)
 	}

@@ -29,7 +29,8 @@ func TestPhoneChange_NeedsBothCodesAndSecondFactor(t *testing.T) {
 	ann := fx.app().signIn(annNumber)
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	fx.advance(time.Hour)
-	add, second := &pb.AddCredentialRequest{Proof: ann.code(newNumber)}, &pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}}
+	add := &pb.AddCredentialRequest{Proof: ann.code(newNumber)}
+	second := &pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}}
 	ann.do(second)
 	ann.refused(add, entity.Denied)
 	ann.refused(&pb.ConfirmIdentityRequest{Proof: add.Proof, Number: true}, entity.Denied)
@@ -67,7 +68,8 @@ func TestPhoneChange_LostNumberWaitsWeek(t *testing.T) {
 			fx.advance(time.Hour)
 			ann.do(&pb.AddCredentialRequest{Proof: ann.code(newNumber), NumberLost: true})
 			fx.advance(7*day - time.Hour)
-			if laptop.hasNumber("+44…23"); laptop.list().NewNumber.GetLabel() != "+44…56" {
+			laptop.hasNumber("+44…23")
+			if laptop.list().NewNumber.GetLabel() != "+44…56" {
 				t.Error("the other device does not see the change")
 			}
 			want := "+44…56"
@@ -76,7 +78,8 @@ func TestPhoneChange_LostNumberWaitsWeek(t *testing.T) {
 				want = "+44…23"
 			}
 			fx.advance(time.Hour)
-			if laptop.hasNumber(want); laptop.list().NewNumber != nil {
+			laptop.hasNumber(want)
+			if laptop.list().NewNumber != nil {
 				t.Error("a number still waits")
 			}
 			fx.app().signIn(newNumber).inside(laptop, stop == nil)
@@ -87,7 +90,8 @@ func TestPhoneChange_LostNumberWaitsWeek(t *testing.T) {
 func TestPhoneChange_LostNumberKeepsOtherChecks(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, eve := fx.app().signIn(annNumber), fx.stranger(1).signIn(annNumber)
+	ann := fx.app().signIn(annNumber)
+	eve := fx.stranger(1).signIn(annNumber)
 	fx.advance(time.Hour)
 	lost := func(a *app) *pb.AddCredentialRequest {
 		return &pb.AddCredentialRequest{Proof: a.code(newNumber), NumberLost: true}

@@ -58,7 +58,8 @@ func (rq *request) checkProofOfWork(recipient *pb.Credential, solution string) e
 	if err != nil || !result.Verified && !result.Expired {
 		return errProofOfWorkInvalid
 	}
-	key, once := budgetKey{rq.Number, payload.Challenge.Parameters.Nonce}, ratelimit.Per(1, workTTL)
+	key := budgetKey{rq.Number, payload.Challenge.Parameters.Nonce}
+	once := ratelimit.Per(1, workTTL)
 	if result.Expired || rq.budgets.solutions.Take(key, once, time.Now()) > 0 {
 		return errProofOfWorkExpired
 	}

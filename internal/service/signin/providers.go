@@ -81,7 +81,8 @@ func (p *provider) issuerOf(id *oidc.IDToken) (issuer string, ok bool) {
 // withProvider calls do with the OAuth configuration of the ticket's provider. It requests only the openid
 // scope, not the user's email address or name.
 func (rq *request) withProvider(t *pb.Ticket, do func(context.Context, *provider, *oauth2.Config) error) error {
-	p, back := rq.providers[t.Notes[0]], t.Notes[1]
+	p := rq.providers[t.Notes[0]]
+	back := t.Notes[1]
 	switch {
 	case p == nil:
 		return errSignInProviderNotFound
@@ -89,7 +90,8 @@ func (rq *request) withProvider(t *pb.Ticket, do func(context.Context, *provider
 		return entity.ErrFieldInvalid.With("return_to", "must be one of the provider's return_urls")
 	}
 	return rq.callUpstream(p.upstream, func(ctx context.Context) error {
-		if ctx = oidc.ClientContext(ctx, httpClient); p.found.Load() == nil {
+		ctx = oidc.ClientContext(ctx, httpClient)
+		if p.found.Load() == nil {
 			found, err := discover(ctx, p.Issuer)
 			if err != nil {
 				return err
@@ -129,7 +131,8 @@ func (rq *request) checkProvider(t *pb.Ticket, answer string) (*pb.VerifiedProof
 		if err != nil {
 			return denied
 		}
-		said, found := back.Query(), p.found.Load()
+		said := back.Query()
+		found := p.found.Load()
 		sender := cmp.Or(said.Get("iss"), p.Issuer) // RFC 9207
 		if said.Get("state") != state || !said.Has("code") || sender != p.Issuer && !matchesTemplate(sender, found.template) {
 			return denied
@@ -152,7 +155,8 @@ func (rq *request) checkProvider(t *pb.Ticket, answer string) (*pb.VerifiedProof
 		if !ok || sender != p.Issuer && sender != issuer {
 			return denied
 		}
-		t.Proves.Credential.Name, t.Proves.Credential.Label = rq.sealed("subject", issuer, id.Subject), p.Title
+		t.Proves.Credential.Name = rq.sealed("subject", issuer, id.Subject)
+		t.Proves.Credential.Label = p.Title
 		return nil
 	})
 }

@@ -63,9 +63,12 @@ func (a *app) returns(provider string, except map[string]any) *pb.Proof {
 
 func TestProvider_LinksBySubjectNotEmail(t *testing.T) {
 	t.Parallel()
-	fx, good := newFixture(t), fakeProvider(t)
+	fx := newFixture(t)
+	good := fakeProvider(t)
 	fx.configure(Config{Providers: map[string]Provider{"good": good, "evil": fakeProvider(t)}})
-	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1)
+	ann := fx.app().signIn(annMail)
+	laptop := fx.app()
+	eve := fx.stranger(1)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.returns("good", nil)})
 	laptop.finish(with(laptop.returns("good", nil)))
 	laptop.inside(ann, true)
@@ -83,7 +86,8 @@ func TestProvider_LinksBySubjectNotEmail(t *testing.T) {
 
 func TestProvider_MultiTenantIssuer(t *testing.T) {
 	t.Parallel()
-	fx, entra := newFixture(t), fakeProviderAt(t, "/common/v2.0", "SELF/{tenantid}/v2.0")
+	fx := newFixture(t)
+	entra := fakeProviderAt(t, "/common/v2.0", "SELF/{tenantid}/v2.0")
 	issuer := func(tenant string) string { return strings.Replace(entra.Issuer, "common", tenant, 1) }
 	fx.configure(Config{Providers: map[string]Provider{
 		"entra":       entra,
@@ -95,7 +99,9 @@ func TestProvider_MultiTenantIssuer(t *testing.T) {
 		proof.Answer += query
 		return with(proof)
 	}
-	ann, laptop, eve := fx.app(), fx.app(), fx.stranger(1)
+	ann := fx.app()
+	laptop := fx.app()
+	eve := fx.stranger(1)
 	ann.finish(from(ann, issuer("a"), "a", ""))
 	laptop.finish(from(laptop, issuer("a"), "a", "&iss="+issuer("a")))
 	laptop.inside(ann, true)

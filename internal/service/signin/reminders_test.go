@@ -29,7 +29,8 @@ func TestReminder_BorrowedPhoneCannotDismiss(t *testing.T) {
 		"by a link": func(phone *app) (*app, *app) { return phone.links(), phone },
 		"by a code": func(phone *app) (*app, *app) { return phone.stranger(1).signIn(annMail), phone },
 		"through a device in between": func(phone *app) (*app, *app) {
-			between, eve := phone.links(), phone.app().signIn(annMail)
+			between := phone.links()
+			eve := phone.app().signIn(annMail)
 			between.accepts(eve)
 			phone.signOut(between)
 			return eve, phone

@@ -21,10 +21,16 @@ func (fx *fixture) privacyStaff(address string, caseID uint64) *app {
 func TestRestoreAccess_ReturnsAccountAfterApproval(t *testing.T) {
 	t.Parallel()
 	for name, steal := range map[string]func(eve *app){
-		"replaced address":          func(eve *app) { eve.adds(eveMail) },
-		"dormant, second password":  func(eve *app) { eve.adds(eveMail).locks().advance(40 * day) },
-		"thief's former credential": func(eve *app) { eve.adds(eveMail).advance(8 * day); eve.confirms(eveMail).adds(newMail) },
-		"thief's pending recovery":  func(eve *app) { eve.adds(eveMail).advance(8 * day); eve.stranger(1).takesBack(eveMail) },
+		"replaced address":         func(eve *app) { eve.adds(eveMail) },
+		"dormant, second password": func(eve *app) { eve.adds(eveMail).locks().advance(40 * day) },
+		"thief's former credential": func(eve *app) {
+			eve.adds(eveMail).advance(8 * day)
+			eve.confirms(eveMail).adds(newMail)
+		},
+		"thief's pending recovery": func(eve *app) {
+			eve.adds(eveMail).advance(8 * day)
+			eve.stranger(1).takesBack(eveMail)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fx, eve := settled(t, annMail)
@@ -34,7 +40,8 @@ func TestRestoreAccess_ReturnsAccountAfterApproval(t *testing.T) {
 			restore := func(lost string) proto.Message {
 				return &pb.DecideCaseRequest{CaseId: id, Decision: &pb.CaseDecision{Outcome: pb.CaseDecision_RESTORE_ACCESS, Statement: "Sign in again.", LostUserId: lost}}
 			}
-			pia, approve := fx.privacyStaff("pia@example.org", id), &pb.ApproveCaseRequest{CaseId: id, SeenSeq: 10}
+			pia := fx.privacyStaff("pia@example.org", id)
+			approve := &pb.ApproveCaseRequest{CaseId: id, SeenSeq: 10}
 			pia.refused(restore("nobody"), entity.NotFound)
 			pia.refused(restore(ann.tokens.UserId), entity.Invalid)
 			pia.do(restore(eve.tokens.UserId))

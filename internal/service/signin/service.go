@@ -212,7 +212,8 @@ func (rq *request) admit(req proto.Message) error {
 	if r, ok := req.(interface{ GetInstallation() *pb.Installation }); ok {
 		rq.installation = r.GetInstallation()
 	}
-	if rq.tenant = rq.findTenant(rq.installation.GetTenant()); rq.tenant == nil || rq.TokensOnly && !worksWithoutAccounts(req) {
+	rq.tenant = rq.findTenant(rq.installation.GetTenant())
+	if rq.tenant == nil || rq.TokensOnly && !worksWithoutAccounts(req) {
 		return errSignInNotEnabled
 	}
 	if rq.suspended {
@@ -278,7 +279,8 @@ func (s *Service) onlyTenant(matches func(*tenancy.Tenant) bool) (found *tenancy
 }
 
 func (rq *request) methods(req *pb.SignInMethodsRequest) (*pb.SignInMethodsResponse, error) {
-	if rq.tenant = rq.findTenant(req.Tenant); rq.tenant == nil || rq.TokensOnly {
+	rq.tenant = rq.findTenant(req.Tenant)
+	if rq.tenant == nil || rq.TokensOnly {
 		return &pb.SignInMethodsResponse{}, nil
 	}
 	if rq.suspended {

@@ -99,7 +99,8 @@ func TestTakeBack_OffersEachFormerAccount(t *testing.T) {
 	t.Parallel()
 	fx, first := settled(t, annMail)
 	first.confirms(annMail).adds(newMail)
-	second, ann := fx.decoy(annMail), fx.app()
+	second := fx.decoy(annMail)
+	ann := fx.app()
 	proof := ann.code(annMail)
 	offered := ann.finish(with(proof)).GetFormer().GetAccounts()
 	if len(offered) != 2 {
@@ -139,13 +140,22 @@ func (a *app) stops(to string) *pb.StopReclaimRequest {
 func TestTakeBack_OwnersRemovalsAreFinal(t *testing.T) {
 	t.Parallel()
 	for name, ends := range map[string]func(ann *app){
-		"with a code":       func(ann *app) { ann.confirms(annMail).removes(pb.Credential_PHONE); ann.do(allOthers()) },
-		"with the password": func(ann *app) { ann.confirmsWithPassword().removes(pb.Credential_PHONE); ann.do(allOthers()) },
+		"with a code": func(ann *app) {
+			ann.confirms(annMail).removes(pb.Credential_PHONE)
+			ann.do(allOthers())
+		},
+		"with the password": func(ann *app) {
+			ann.confirmsWithPassword().removes(pb.Credential_PHONE)
+			ann.do(allOthers())
+		},
 		"after a second password": func(ann *app) {
 			ann.confirms(annMail).locks().removes(pb.Credential_PHONE)
 			ann.do(allOthers())
 		},
-		"after signing out": func(ann *app) { ann.do(allOthers()); ann.confirms(annMail).removes(pb.Credential_PHONE) },
+		"after signing out": func(ann *app) {
+			ann.do(allOthers())
+			ann.confirms(annMail).removes(pb.Credential_PHONE)
+		},
 		"after a new address": func(ann *app) {
 			ann.confirms(annMail).adds(newMail).advance(day)
 			ann.confirms(newMail).removes(pb.Credential_PHONE)
@@ -259,7 +269,8 @@ func TestTakeBack_PendingStillAllowsDisown(t *testing.T) {
 func TestAnchor_FallsBackToPassword(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
-	phone, ann := fx.app(), fx.stranger(1)
+	phone := fx.app()
+	ann := fx.stranger(1)
 	phone.finish(signUp(gardener))
 	phone.adds(eveMail).advance(6*day + 12*time.Hour)
 	ann.finish(&pb.FinishSignInRequest{Proof: gardener, Reclaim: true})
@@ -295,7 +306,8 @@ func TestAnchor_CompromisedWinsWithoutSecondPassword(t *testing.T) {
 	for _, guarded := range []bool{false, true} {
 		t.Run(fmt.Sprint(guarded), func(t *testing.T) {
 			fx, ann := settled(t, annMail)
-			if ann.confirms(annMail); guarded {
+			ann.confirms(annMail)
+			if guarded {
 				ann.locks().advance(7 * day)
 				ann.confirmsWithPassword()
 			}
@@ -316,7 +328,8 @@ func TestPhoneChange_PendingCannotTakeActiveNumber(t *testing.T) {
 			fx.advance(time.Hour)
 			// The gateway names her if it asks just after a thief has removed the number.
 			must(t, decoy.directly(&pb.StoreCredentialRequest{Proved: challenge(number), Replaces: ann.tokens.UserId, NumberLost: true, Present: true}))
-			if fx.advance(6 * day); used {
+			fx.advance(6 * day)
+			if used {
 				ann.list()
 			}
 			fx.advance(2 * day)
@@ -364,7 +377,9 @@ func TestTakeBack_CancelLeavesTimeToChangePassword(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t, "password_sign_up", true)
-			ann, eve, again := fx.app(), fx.stranger(1), &pb.FinishSignInRequest{Proof: gardener, Reclaim: true}
+			ann := fx.app()
+			eve := fx.stranger(1)
+			again := &pb.FinishSignInRequest{Proof: gardener, Reclaim: true}
 			ann.finish(signUp(gardener))
 			fx.advance(time.Hour)
 			eve.finish(again)
@@ -404,7 +419,8 @@ func TestTakeBack_PendingRestoresOnlyAnchor(t *testing.T) {
 func TestAnchor_CodeCannotOverridePassword(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
-	ann, change := fx.app(), &pb.SetPasswordRequest{Password: "the thief's own"}
+	ann := fx.app()
+	change := &pb.SetPasswordRequest{Password: "the thief's own"}
 	ann.finish(signUp(gardener))
 	ann.adds(annNumber).advance(6 * day)
 	eve := fx.app().signIn(annNumber)
@@ -420,7 +436,8 @@ func TestAnchor_NumberQualifiesAfterWait(t *testing.T) {
 	t.Parallel()
 	fx, ann := settled(t, annNumber)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(newNumber), NumberLost: true})
-	if fx.advance(7*day + time.Hour); ann.list().Anchor.GetLabel() != "+44…56" {
+	fx.advance(7*day + time.Hour)
+	if ann.list().Anchor.GetLabel() != "+44…56" {
 		t.Errorf("the anchor is %v", ann.list().Anchor)
 	}
 }
@@ -450,7 +467,8 @@ func TestTakeBack_CancelsScheduledMessages(t *testing.T) {
 func TestDisown_KeepsAnchor(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
-	ann, changed := fx.app(), &pb.Proof{Name: gardener.Name, Answer: "a better one"}
+	ann := fx.app()
+	changed := &pb.Proof{Name: gardener.Name, Answer: "a better one"}
 	ann.finish(signUp(gardener))
 	eve := ann.adds(annMail).app().signIn(annMail)
 	eve.do(allOthers())
@@ -545,7 +563,8 @@ func TestCodeReserve_ServesAnchorWhenPrefixIsExhausted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10, "code_resend_delay", time.Duration(0))
-			phone, own := fx.app().signIn(annNumber), fx.stranger(4).signIn(nearNumber(3))
+			phone := fx.app().signIn(annNumber)
+			own := fx.stranger(4).signIn(nearNumber(3))
 			steal(phone)
 			fx.stranger(2).try(&pb.SendCodeRequest{To: nearNumber(1)})
 			own.code(nearNumber(3)) // The reserve of known devices is used up, too.

@@ -40,7 +40,8 @@ func TestTakeover_NoMethodBypassesAnchor(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t)
 			for seed := first; seed < 5**games; seed += shards {
-				fx.heard, fx.calls = nil, nil
+				fx.heard = nil
+				fx.calls = nil
 				(&entityTakeover{fixture: fx, Rand: rand.New(rand.NewPCG(uint64(seed), 1)), user: fmt.Sprint("owner", seed)}).play()
 			}
 		})
@@ -59,7 +60,8 @@ func (s *entityTakeover) play() {
 	for range 1 + s.IntN(40) {
 		s.move()
 	}
-	s.codes, s.trace = nil, append(s.trace, "no more codes")
+	s.codes = nil
+	s.trace = append(s.trace, "no more codes")
 	s.attackUntil(began.Add([]time.Duration{time.Hour, 3 * day, 7*day - time.Hour}[s.IntN(3)]))
 	if due := changed.Add(7*day + time.Minute); due.After(s.Now()) { // Until then the anchor is an address that they have given up.
 		s.attackUntil(due)
@@ -90,7 +92,8 @@ func (s *entityTakeover) play() {
 func (s *entityTakeover) settle() (changed time.Time) {
 	s.owners = s.credentials("owner", pb.Credential_MAIL, pb.Credential_PHONE, pb.Credential_PASSWORD)
 	s.Shuffle(3, func(i, j int) { s.owners[i], s.owners[j] = s.owners[j], s.owners[i] })
-	s.owners, s.devices = s.owners[:1+s.IntN(3)], []string{"phone"}
+	s.owners = s.owners[:1+s.IntN(3)]
+	s.devices = []string{"phone"}
 	does := func(req proto.Message) {
 		_, err := s.asks("phone", req)
 		must(s.t, err)
@@ -103,7 +106,9 @@ func (s *entityTakeover) settle() (changed time.Time) {
 			does(&pb.StoreCredentialRequest{Proved: &pb.VerifiedProof{Id: s.Uint64(), Credential: c}})
 			s.codes = append(s.codes, c)
 		}
-		s.second, confirms, s.codes = more[0], more[0], s.codes[1:]
+		s.second = more[0]
+		confirms = more[0]
+		s.codes = s.codes[1:]
 	}
 	s.advance(8 * day)
 	does(&pb.ConfirmLoginRequest{Proved: s.proof(confirms)})
@@ -137,7 +142,8 @@ func (s *entityTakeover) credentials(whose string, ways ...pb.Credential_Method)
 
 // proof is what the gateway makes of a code or a password. It cannot tell a recovery address from another one.
 func (s *entityTakeover) proof(c *pb.Credential) *pb.VerifiedProof {
-	if c = c.CloneVT(); c.Method == pb.Credential_RECOVERY_MAIL {
+	c = c.CloneVT()
+	if c.Method == pb.Credential_RECOVERY_MAIL {
 		c.Method = pb.Credential_MAIL
 	}
 	return &pb.VerifiedProof{Id: s.Uint64(), Credential: c}
@@ -175,7 +181,8 @@ func (s *entityTakeover) attackUntil(until time.Time) {
 }
 
 func (s *entityTakeover) move() {
-	provable, device := slices.Concat(s.codes, s.codes, s.thiefs), s.devices[s.IntN(len(s.devices))]
+	provable := slices.Concat(s.codes, s.codes, s.thiefs)
+	device := s.devices[s.IntN(len(s.devices))]
 	any := func() *pb.Credential { return provable[s.IntN(len(provable))] }
 	first := any()
 	for first.Method == pb.Credential_SECOND_PASSWORD { // The gateway takes it only after another proof.
@@ -197,9 +204,12 @@ func (s *entityTakeover) move() {
 		if s.IntN(2) == 0 {
 			enter.Second = s.proof(any())
 		}
-		req, device, s.devices = enter, fresh, append(s.devices, fresh)
+		req = enter
+		device = fresh
+		s.devices = append(s.devices, fresh)
 	case 7:
-		req, device = &pb.AskResetRequest{First: s.proof(first)}, "a new one"
+		req = &pb.AskResetRequest{First: s.proof(first)}
+		device = "a new one"
 	case 8:
 		req = &pb.SetResetRequest{Wanted: true}
 	case 9:

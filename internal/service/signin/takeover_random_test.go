@@ -60,7 +60,8 @@ func (tk *takeover) play(seed int) {
 	names := func(who int) []string {
 		return []string{fmt.Sprintf("%d.%d@example.org", who, seed), fmt.Sprintf("+447%d%08d", who, seed), fmt.Sprint("subject ", who, seed)}
 	}
-	tk.heard, tk.calls = nil, nil
+	tk.heard = nil
+	tk.calls = nil
 	tk.owners, tk.thiefs = names(1), append(names(2), names(3)[0])
 	tk.Shuffle(len(tk.owners), func(i, j int) { tk.owners[i], tk.owners[j] = tk.owners[j], tk.owners[i] })
 	tk.owners = tk.owners[:1+tk.IntN(3)/2]
@@ -84,7 +85,8 @@ func (tk *takeover) play(seed int) {
 	if oldest.Method != pb.Credential_PROVIDER && tk.IntN(4) == 0 {
 		tk.usesUpCodes(oldest)
 	}
-	tk.provable, tk.trace = tk.thiefs, append(tk.trace, "no more codes")
+	tk.provable = tk.thiefs
+	tk.trace = append(tk.trace, "no more codes")
 	tk.advance(time.Hour)
 	if quiet(tk.look(tk.user)) && tk.IntN(4) > 0 {
 		if !tk.enters(tk.app(), tk.owners[0], &pb.FinishSignInRequest{IgnoreFormer: true}) {
@@ -145,7 +147,8 @@ func (tk *takeover) recover() *app {
 	tk.trace = append(tk.trace, "the owner takes the account back")
 	end := tk.Now().Add(day)
 	for range tk.IntN(8) {
-		if tk.move(); tk.IntN(4) == 0 {
+		tk.move()
+		if tk.IntN(4) == 0 {
 			eve := tk.devices[tk.IntN(len(tk.devices))]
 			tk.confirm(eve)
 			eve.try(&pb.RecognizeDeviceRequest{DeviceId: ann.claims().Device, Stranger: tk.IntN(2) == 0})
@@ -160,8 +163,11 @@ func (tk *takeover) recover() *app {
 
 // move does one thing, which the server may refuse.
 func (tk *takeover) move() {
-	i, name := tk.IntN(len(tk.devices)), tk.provable[tk.IntN(len(tk.provable))]
-	eve, what, err := tk.devices[i], "", error(nil)
+	i := tk.IntN(len(tk.devices))
+	name := tk.provable[tk.IntN(len(tk.provable))]
+	eve := tk.devices[i]
+	what := ""
+	err := error(nil)
 	try := func(req proto.Message) { _, err = eve.try(req) }
 	switch n := tk.IntN(20); {
 	case n == 16:
@@ -198,11 +204,15 @@ func (tk *takeover) move() {
 		what = "takes back with " + name
 		tk.enters(eve, name, &pb.FinishSignInRequest{Reclaim: true, UserId: []string{"", tk.user}[tk.IntN(2)]})
 	default:
-		if what, eve = "signs a new device in with "+name, tk.app(); n == 13 && tk.IntN(2) == 0 {
-			what, eve = "takes the account back from afar with "+name, tk.stranger(2+tk.IntN(9))
+		what = "signs a new device in with " + name
+		eve = tk.app()
+		if n == 13 && tk.IntN(2) == 0 {
+			what = "takes the account back from afar with " + name
+			eve = tk.stranger(2 + tk.IntN(9))
 			tk.enters(eve, name, &pb.FinishSignInRequest{Reclaim: true})
 		}
-		if tk.enters(eve, name, &pb.FinishSignInRequest{IgnoreFormer: true}); eve.tokens.GetUserId() == tk.user {
+		tk.enters(eve, name, &pb.FinishSignInRequest{IgnoreFormer: true})
+		if eve.tokens.GetUserId() == tk.user {
 			tk.devices = append(tk.devices, eve)
 		} else if eve.tokens != nil && n > 13 {
 			what += ", and passes it through that decoy"
@@ -226,7 +236,8 @@ func (tk *takeover) strikes(oldest *pb.Credential) {
 // usesUpCodes answers all codes that unknown devices get for a name, the long ones too.
 func (tk *takeover) usesUpCodes(c *pb.Credential) {
 	tk.trace = append(tk.trace, "uses up the codes")
-	rq, who := &request{Service: tk.Service, ctx: tk.t.Context()}, entity.Caller{Tenant: 1, Device: "thief"}
+	rq := &request{Service: tk.Service, ctx: tk.t.Context()}
+	who := entity.Caller{Tenant: 1, Device: "thief"}
 	for range 200 {
 		id := tk.Uint64()
 		begun, err := call[*pb.BeginAttemptResponse](rq, who, &pb.BeginAttemptRequest{Name: c.Name, Id: id, Method: c.Method})
@@ -249,7 +260,8 @@ func (fx *fixture) look(user string) *pb.GetLoginStateResponse {
 
 // confirm proves all that the thief can on a device, and returns the credentials of its account.
 func (tk *takeover) confirm(eve *app) []*pb.CredentialItem {
-	if eve.directly(&pb.ConfirmLoginRequest{Proved: tk.password(pb.Credential_SECOND_PASSWORD)}); eve.tokens.UserId != tk.user {
+	eve.directly(&pb.ConfirmLoginRequest{Proved: tk.password(pb.Credential_SECOND_PASSWORD)})
+	if eve.tokens.UserId != tk.user {
 		return nil
 	}
 	eve.directly(&pb.ConfirmLoginRequest{Proved: tk.password(pb.Credential_PASSWORD)})

@@ -26,7 +26,8 @@ func signUp(p *pb.Proof) *pb.FinishSignInRequest {
 func TestTakeover_WaitingAttackerCannotLockOutOwner(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "max_devices", 4)
-	ann, eve := fx.app(), fx.stranger(1)
+	ann := fx.app()
+	eve := fx.stranger(1)
 	ann.finish(signUp(gardener))
 	fx.advance(time.Hour)
 	for i := range 28 {
@@ -57,7 +58,9 @@ func TestTakeover_WaitingAttackerCannotLockOutOwner(t *testing.T) {
 func TestTakeover_OnlyOwnerDismissesWarning(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, eve, other := fx.app().signIn(annMail), fx.stranger(1).signIn(annMail), fx.stranger(1)
+	ann := fx.app().signIn(annMail)
+	eve := fx.stranger(1).signIn(annMail)
+	other := fx.stranger(1)
 	fx.advance(day)
 	waits, link := other.shows()
 	eve.do(eve.reads(link))
@@ -79,7 +82,8 @@ func TestTakeover_OnlyOwnerDismissesWarning(t *testing.T) {
 func TestTakeover_AccessTokenCannotPersistOrDelete(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, eve := fx.app().signIn(annMail), fx.stranger(1)
+	ann := fx.app().signIn(annMail)
+	eve := fx.stranger(1)
 	fx.advance(time.Hour)
 	_, link := eve.shows()
 	eve.tokens = ann.tokens
@@ -99,7 +103,8 @@ func TestTakeover_WaitAppliesWithoutKnownDevices(t *testing.T) {
 func TestSignUp_StaleOrFailedClaimsNoUsername(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
-	ann, eve := fx.app(), fx.stranger(1)
+	ann := fx.app()
+	eve := fx.stranger(1)
 	eve.is.Model = strings.Repeat("m", 200)
 	eve.refused(signUp(gardener), entity.TooLarge)
 	ann.finish(signUp(gardener))
@@ -124,7 +129,8 @@ func TestRecycledNumber_UsedAccountIsNotIdle(t *testing.T) {
 func TestRefresh_RateLimitDoesNotHideReuse(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "refreshes_per_minute", 1)
-	ann, eve := fx.app().signIn(annMail), fx.stranger(1)
+	ann := fx.app().signIn(annMail)
+	eve := fx.stranger(1)
 	eve.is = ann.is
 	stolen := &pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken}
 	eve.do(stolen)
@@ -140,10 +146,13 @@ func TestSecurityLog_PagesHaveEachEntryOnce(t *testing.T) {
 		fx.advance(7 * time.Hour)
 		ann.signIn(annMail)
 	}
-	whole, paged, pages := ann.do(&pb.SecurityLogRequest{}), &pb.SecurityLogResponse{}, 0
+	whole := ann.do(&pb.SecurityLogRequest{})
+	paged := &pb.SecurityLogResponse{}
+	pages := 0
 	for ; pages == 0 || paged.Cursor != ""; pages++ {
 		next := ann.do(&pb.SecurityLogRequest{Cursor: paged.Cursor, Limit: 1}).(*pb.SecurityLogResponse)
-		paged.Cursor, paged.Entries = next.Cursor, append(paged.Entries, next.Entries...)
+		paged.Cursor = next.Cursor
+		paged.Entries = append(paged.Entries, next.Entries...)
 	}
 	if pages < 5 || !proto.Equal(paged, whole) {
 		t.Errorf("%d pages have %v, want %v", pages, paged, whole)
@@ -164,7 +173,9 @@ func TestTakeover_StolenPhoneCannotRename(t *testing.T) {
 func TestTakeover_AttackerCannotApproveNextDevice(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	ann, neighbor, linked := fx.app().signIn(annMail), fx.app().signIn(annMail), fx.app()
+	ann := fx.app().signIn(annMail)
+	neighbor := fx.app().signIn(annMail)
+	linked := fx.app()
 	waits, link := linked.shows()
 	neighbor.do(neighbor.reads(link))
 	linked.finish(with(waits))
@@ -183,7 +194,8 @@ func TestTakeover_AttackerCannotApproveNextDevice(t *testing.T) {
 func TestTakeover_FirstSignInIsSuspectIfDeviceExists(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	rq, shop := &request{Service: fx.Service, ctx: t.Context()}, entity.KeyCaller(1, "shop", "ann")
+	rq := &request{Service: fx.Service, ctx: t.Context()}
+	shop := entity.KeyCaller(1, "shop", "ann")
 	_, err := call[proto.Message](rq, entity.Caller{Tenant: 1, User: "ann", Number: shop.Number, Device: "phone"}, &pb.ConnectDeviceRequest{})
 	must(t, err)
 	_, err = fx.Answer(&httpapi.RequestInfo{Caller: shop}, &pb.AddCredentialRequest{Verified: annNumber})
@@ -219,7 +231,9 @@ func TestDevice_DescriptionIsOneLine(t *testing.T) {
 func TestPassword_ChangeCancelsPendingSignIns(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
-	ann, neighbor, eve := fx.app(), fx.app(), fx.stranger(1)
+	ann := fx.app()
+	neighbor := fx.app()
+	eve := fx.stranger(1)
 	ann.finish(signUp(gardener))
 	neighbor.finish(with(gardener))
 	eve.finish(with(gardener))
@@ -250,7 +264,8 @@ func TestDisown_RemovesLinkedDevices(t *testing.T) {
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	between := eve.links()
-	last, tablet := between.links(), ann.links()
+	last := between.links()
+	tablet := ann.links()
 	eve.signOut(between)
 	ann.disowns(eve)
 	fx.advance(day)
@@ -269,7 +284,8 @@ func TestDisown_RemovesAddedCredentials(t *testing.T) {
 		fx.advance(day)
 		eve := fx.app().signIn(annMail)
 		key, add := eve.makes(page)
-		if eve.do(add); movesOn {
+		eve.do(add)
+		if movesOn {
 			next := fx.app()
 			next.finish(with(next.signs(key)))
 			next.signOut(eve)
@@ -350,7 +366,8 @@ func TestSuspension_OutlastsAccount(t *testing.T) {
 func TestSignUp_WaitsForErasureToReachName(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	eve, again := fx.app().signIn(annMail), fx.app()
+	eve := fx.app().signIn(annMail)
+	again := fx.app()
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
 	rq := &request{Service: fx.Service, ctx: t.Context(), tenant: fx.tenants.Of(fx.Tenants.Get(1))}
 	_, c, _ := rq.address(annMail)
@@ -368,7 +385,8 @@ func (fx *fixture) moderate(req proto.Message) {
 func TestSuspension_BarsRemovedNumber(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	eve, again := fx.app().signIn(annNumber), fx.app()
+	eve := fx.app().signIn(annNumber)
+	again := fx.app()
 	eve.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	fx.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
 	fx.advance(time.Hour)
@@ -380,7 +398,8 @@ func TestSuspension_BarsRemovedNumber(t *testing.T) {
 func TestSignUp_BarsUnderageNumber(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "ask_age", true, "min_age", 13)
-	kim, again := fx.app().signIn(annNumber), fx.app()
+	kim := fx.app().signIn(annNumber)
+	again := fx.app()
 	kim.do(&pb.DeclareAgeRequest{BirthDate: "1990-01-01"})
 	kim.moderate(&pb.CorrectAgeRequest{UserId: kim.tokens.UserId, BirthDate: "2020-01-01", Erase: true})
 	fx.advance(time.Hour)
@@ -408,7 +427,8 @@ func TestPendingDevice_CannotExport(t *testing.T) {
 func TestDisown_RemovedDevicesWaitAgain(t *testing.T) {
 	t.Parallel()
 	fx, ann := settled(t, annMail)
-	first, second := fx.stranger(1).signIn(annMail), fx.stranger(2).signIn(annMail)
+	first := fx.stranger(1).signIn(annMail)
+	second := fx.stranger(2).signIn(annMail)
 	ann.disowns(first)
 	second.isOut()
 	fx.advance(25 * time.Hour)

@@ -69,7 +69,8 @@ func (t ticketCodec) seal(ticket *pb.Ticket) string {
 // open decrypts a ticket. It returns nil if text is malformed or forged.
 func (t ticketCodec) open(text string) *pb.Ticket {
 	b, err := encoding.DecodeString(text)
-	n, ticket := t.cipher.NonceSize(), &pb.Ticket{}
+	n := t.cipher.NonceSize()
+	ticket := &pb.Ticket{}
 	if err != nil || len(b) < n {
 		return nil
 	}

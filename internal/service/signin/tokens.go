@@ -28,7 +28,8 @@ func (rq *request) tokens(refresh *pb.Ticket, issuedAt int64, cookie bool) (*pb.
 	access, err := rq.mint(refresh.UserId, refresh.Device, time.UnixMilli(issuedAt).Unix(), life)
 	tokens := &pb.Tokens{UserId: refresh.UserId, AccessToken: access, ExpiresIn: uint32(life / time.Second), RefreshToken: rq.tickets.seal(refresh)}
 	if cookie {
-		rq.SetCookie, tokens.RefreshToken = rq.cookie(refresh.UserId, tokens.RefreshToken, cookieTTL), ""
+		rq.SetCookie = rq.cookie(refresh.UserId, tokens.RefreshToken, cookieTTL)
+		tokens.RefreshToken = ""
 		if rq.Mutant.Is("cookie-sent-everywhere") {
 			rq.SetCookie.Path = "/"
 		}
@@ -53,7 +54,8 @@ func (rq *request) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) 
 	if req.RequestId == "" {
 		return nil, entity.ErrFieldRequired.With("request_id")
 	}
-	text, inCookie := req.RefreshToken, req.RefreshToken == ""
+	text := req.RefreshToken
+	inCookie := req.RefreshToken == ""
 	if inCookie {
 		text = rq.Cookie(rq.cookie(req.UserId, "", 0).Name)
 	}

@@ -39,7 +39,9 @@ func (f *fakeTwilio) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestTwilio_DeliversCodes(t *testing.T) {
 	t.Parallel()
 	for field, sender := range map[string]string{"From": testTwilio.From, "MessagingServiceSid": "MG" + strings.Repeat("0", 32)} {
-		fx, fake, settings := newFixture(t), &fakeTwilio{}, testTwilio
+		fx := newFixture(t)
+		fake := &fakeTwilio{}
+		settings := testTwilio
 		settings.From = sender
 		fx.configure(Config{Phone: Phone{Twilio: settings}})
 		fx.twilio = fake
@@ -64,9 +66,11 @@ func TestTwilio_ErrorsHaveCodeButNoNumber(t *testing.T) {
 
 func TestTwilio_CheckRejectsWrongToken(t *testing.T) {
 	t.Parallel()
-	s, wrong := &Service{twilio: &fakeTwilio{}}, testTwilio
+	s := &Service{twilio: &fakeTwilio{}}
+	wrong := testTwilio
 	must(t, s.CheckTwilio(t.Context(), testTwilio))
-	if wrong.AuthToken = "wrong"; s.CheckTwilio(t.Context(), wrong) == nil {
+	wrong.AuthToken = "wrong"
+	if s.CheckTwilio(t.Context(), wrong) == nil {
 		t.Error("a wrong token was accepted")
 	}
 }

@@ -86,7 +86,8 @@ func (c *cache) get(k key, now time.Time) (result, bool) {
 }
 
 func (c *cache) put(k key, r result, now time.Time) {
-	n, e := k.name(), &entry{k.aead().Seal(nil, nil, []byte(r.text), nil), r.from, r.took, now.Add(cacheTTL)}
+	n := k.name()
+	e := &entry{k.aead().Seal(nil, nil, []byte(r.text), nil), r.from, r.took, now.Add(cacheTTL)}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries[n] == nil {
@@ -103,6 +104,7 @@ func (c *cache) trim(now time.Time) {
 			return
 		}
 		delete(c.entries, c.order[0])
-		c.order, c.bytes = c.order[1:], c.bytes-len(e.sealed)-entryBytes
+		c.order = c.order[1:]
+		c.bytes = c.bytes - len(e.sealed) - entryBytes
 	}
 }

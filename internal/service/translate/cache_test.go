@@ -9,7 +9,8 @@ import (
 )
 
 func TestCache_NeedsOriginalAndExpires(t *testing.T) {
-	c, now := newCache(), time.Now()
+	c := newCache()
+	now := time.Now()
 	k := c.key(1, []byte("hola"), "here")
 	c.put(k, result{text: "hello"}, now)
 	for n, e := range c.entries {
@@ -31,7 +32,9 @@ func TestCache_NeedsOriginalAndExpires(t *testing.T) {
 }
 
 func TestCache_IsBounded(t *testing.T) {
-	c, now, text := newCache(), time.Now(), strings.Repeat("a", 1<<20)
+	c := newCache()
+	now := time.Now()
+	text := strings.Repeat("a", 1<<20)
 	for i := range 40 {
 		c.put(c.key(1, nil, strconv.Itoa(i)), result{text: text}, now)
 	}

@@ -194,7 +194,8 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 		v.automatic = req.Automatic
 		return v.translate(req.Language)
 	case *pb.TranscribeRequest:
-		v.place, v.voice = &pb.OriginalRequest{ConversationId: req.ConversationId, Seq: req.Seq}, true
+		v.place = &pb.OriginalRequest{ConversationId: req.ConversationId, Seq: req.Seq}
+		v.voice = true
 		return v.transcribe()
 	}
 	return nil, fmt.Errorf("unexpected request type %T", req)

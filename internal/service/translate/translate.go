@@ -155,7 +155,8 @@ func (v *request) sharedTranslation(original *pb.OriginalResponse, language stri
 	if err := v.recheck(original); err != nil {
 		return result{}, refundableError{err}
 	}
-	k, began := v.cache.key(v.caller.Tenant, []byte(original.Text), v.scope(language, false)), v.Steady()
+	k := v.cache.key(v.caller.Tenant, []byte(original.Text), v.scope(language, false))
+	began := v.Steady()
 	first, joined := v.flights.LoadOrStore(k.name(), &flight{done: make(chan struct{})})
 	f := first.(*flight)
 	if !joined {
@@ -175,12 +176,14 @@ func (v *request) runFlight(f *flight, k key, q translationInput, began time.Tim
 	defer close(f.done)
 	defer v.flights.Delete(k.name())
 	var known bool
-	if f.result, known = v.cache.get(k, began); known {
+	f.result, known = v.cache.get(k, began)
+	if known {
 		return
 	}
 	f.err = errors.New("translation aborted") // Waiters get this error if the call panics.
 	f.result, f.err = v.callTranslator(q)
-	if f.took = v.Steady().Sub(began); f.err == nil {
+	f.took = v.Steady().Sub(began)
+	if f.err == nil {
 		v.cache.put(k, f.result, v.Steady())
 	}
 }
@@ -198,7 +201,8 @@ func (v *request) callTranslator(q translationInput) (r result, err error) {
 		}
 		return err
 	})
-	if r.text = stripControls(r.text); r.text == stripControls(q.Text) {
+	r.text = stripControls(r.text)
+	if r.text == stripControls(q.Text) {
 		r.text = ""
 	}
 	if !isLanguage(r.from) {
@@ -234,7 +238,8 @@ func (v *request) targets() ([]string, error) {
 			}
 			return err
 		})
-		if l.until = now.Add(languagesTTL); l.err != nil {
+		l.until = now.Add(languagesTTL)
+		if l.err != nil {
 			l.until = v.Steady().Add(listRetryDelay)
 		}
 	}

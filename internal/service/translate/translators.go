@@ -35,7 +35,8 @@ func (m model) translate(ctx context.Context, q translationInput) (result, error
 		{Role: "system", Content: fmt.Sprintf(instructions, display.English.Tags().Name(language.Make(q.Language)))},
 		{Role: "user", Content: q.Text},
 	}}, func(piece string) error {
-		if text.WriteString(piece); text.Len() > q.maxResultBytes() {
+		text.WriteString(piece)
+		if text.Len() > q.maxResultBytes() {
 			return llm.ErrTooLarge
 		}
 		return nil
@@ -159,7 +160,9 @@ func (a *apertium) source(ctx context.Context, q translationInput) (best pair, e
 			return best, err
 		}
 		if unknown := len(unknownWord.FindAllString(marked, -1)); unknown < fewest && !isUntranslated(bare, marked) {
-			if best, fewest = from[code], unknown; unknown == 0 {
+			best = from[code]
+			fewest = unknown
+			if unknown == 0 {
 				break
 			}
 		}

@@ -81,9 +81,11 @@ func (w *Worker) read(ctx context.Context, event entity.JournalEntry) (*pb.ShowW
 	}
 	switch event.Ref.Kind {
 	case pb.Kind_USER:
-		call.Method, call.Req = w.showAccount, &pb.ShowAccountWebhookRequest{Seq: event.Seq}
+		call.Method = w.showAccount
+		call.Req = &pb.ShowAccountWebhookRequest{Seq: event.Seq}
 	case pb.Kind_NAME:
-		call.Method, call.Req = w.showReport, &pb.ShowReportWebhookRequest{Seq: event.Seq}
+		call.Method = w.showReport
+		call.Req = &pb.ShowReportWebhookRequest{Seq: event.Seq}
 	}
 	shown, err := invoke.Await[*pb.ShowWebhookResponse](ctx, invoke.Submit(w.node, call))
 	if err != nil {

@@ -135,7 +135,8 @@ func flood(rw http.ResponseWriter, wrote chan<- int) {
 	chunk := []byte(strings.Repeat("x", 32<<10))
 	for n := 0; ; {
 		written, err := rw.Write(chunk)
-		if n += written; err != nil {
+		n += written
+		if err != nil {
 			wrote <- n
 			return
 		}

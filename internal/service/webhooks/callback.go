@@ -40,7 +40,11 @@ func (w *Worker) updateCallbackQueues(t *tenancy.Tenant, all *callbackQueues) *c
 		if tq.endpoint != nil && tq.endpoint.rule == rule.WithDefaults() {
 			continue
 		}
-		tq.endpoint, tq.events, tq.checks, tq.attempts, tq.replay = nil, health{}, health{}, nil, replayState{}
+		tq.endpoint = nil
+		tq.events = health{}
+		tq.checks = health{}
+		tq.attempts = nil
+		tq.replay = replayState{}
 		if exists {
 			tq.endpoint = w.callbackEndpoint(t.Name, rule)
 		}

@@ -75,7 +75,8 @@ func (w *Worker) attemptCallback(tq *tenantQueue, e *endpoint, t task) (how outc
 	}
 	switch {
 	case err != nil:
-		how, err = unreadable, fmt.Errorf("read the message: %w", err)
+		how = unreadable
+		err = fmt.Errorf("read the message: %w", err)
 	case shown.Message == nil:
 		how = vanished
 	default:

@@ -22,7 +22,8 @@ const preSendTimeout = 2800 * time.Millisecond
 func (w *Worker) preSend(t entity.Tenant, req *pb.PreSendRequest) *pb.PreSendResponse {
 	ctx, cancel := context.WithTimeout(w.group.GraceContext(), preSendTimeout)
 	defer cancel()
-	messages, rewritten := req.CloneVT().Messages, false
+	messages := req.CloneVT().Messages
+	rewritten := false
 	for _, id := range outbound.CallbackIDs {
 		w.mu.Lock()
 		tq := w.callbackQueue(t, id)
@@ -44,7 +45,8 @@ func (w *Worker) preSend(t entity.Tenant, req *pb.PreSendRequest) *pb.PreSendRes
 				return &pb.PreSendResponse{Refused: true, Code: v.code}
 			}
 			if v.content != nil {
-				m.Content, rewritten = v.content, true
+				m.Content = v.content
+				rewritten = true
 			}
 		}
 	}
@@ -134,12 +136,15 @@ func rewriteText(original *pb.Content, returned []byte) (*pb.Content, error) {
 	if json.Unmarshal(returned, &p) != nil {
 		return nil, errors.New(`the response's "payload" does not have the format of the request's`)
 	}
-	c, changed := original.CloneVT(), false
+	c := original.CloneVT()
+	changed := false
 	if len(p.Bodies) > 0 && p.Bodies[0].Msg != nil && *p.Bodies[0].Msg != c.GetText().Text {
-		c.Type, changed = pb.TextContent(*p.Bodies[0].Msg).Type, true
+		c.Type = pb.TextContent(*p.Bodies[0].Msg).Type
+		changed = true
 	}
 	if bytes.HasPrefix(p.Ext, []byte("{")) && !reflect.DeepEqual(objectOf(p.Ext), objectOf([]byte(c.Ext))) {
-		c.Ext, changed = string(bytes.ToValidUTF8(p.Ext, nil)), true
+		c.Ext = string(bytes.ToValidUTF8(p.Ext, nil))
+		changed = true
 	}
 	if !changed {
 		return nil, nil

@@ -109,10 +109,12 @@ func (w *Worker) prepareReplay(id string, r Replay, status CallbackStatus, now t
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	tq := w.callbackQueue(r.Tenant, id)
-	if tq.events.pausedUntil = (time.Time{}); tq.endpoint == nil || status.Pending[r.Bucket.Unix()] == 0 {
+	tq.events.pausedUntil = (time.Time{})
+	if tq.endpoint == nil || status.Pending[r.Bucket.Unix()] == 0 {
 		return nil
 	}
-	if tq.replay.target = nil; r.TargetURL != "" {
+	tq.replay.target = nil
+	if r.TargetURL != "" {
 		rule, err := tq.endpoint.rule.Redirect(r.TargetURL)
 		if err != nil {
 			return entity.ErrFieldInvalid.With("targetUrl", err.Error())

@@ -84,7 +84,8 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 		})
 		slot.Release()
 		w.mu.Lock()
-		if theirs.checks--; theirs.checks == 0 {
+		theirs.checks--
+		if theirs.checks == 0 {
 			delete(w.senders, from)
 		}
 		w.mu.Unlock()
@@ -118,7 +119,8 @@ func (w *Worker) failsAgain(tq *tenantQueue, user string, how outcome) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	again := (how == timedOut || how == unreachable) && tq.checks.failures > 0 && (tq.checked == user || w.now().Before(tq.checks.pausedUntil))
-	if tq.checked = user; again {
+	tq.checked = user
+	if again {
 		w.count(tq, how)
 	}
 	return again

@@ -61,7 +61,8 @@ func TestCheck(t *testing.T) {
 		if c.text == "slow" {
 			fx.checkTimeout = checkTimeout
 		}
-		out, how := fx.checked(c.text), "accepted"
+		out := fx.checked(c.text)
+		how := "accepted"
 		if out.Err != nil {
 			how = "unanswered"
 		} else if resp := out.Reply.(*pb.CheckMessageResponse); resp.Refused {
@@ -125,7 +126,8 @@ func TestCheck_OneSenderCannotOpenBreaker(t *testing.T) {
 	free := make(chan struct{})
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		asked.Add(1)
-		if <-free; !working.Load() {
+		<-free
+		if !working.Load() {
 			panic(http.ErrAbortHandler)
 		}
 	}))
@@ -140,7 +142,8 @@ func TestCheck_OneSenderCannotOpenBreaker(t *testing.T) {
 	for _, over := range burst {
 		wait(t, over)
 	}
-	if close(free); asked.Load() > breakerThreshold {
+	close(free)
+	if asked.Load() > breakerThreshold {
 		t.Errorf("the endpoint has got %d checks of one sender at once", asked.Load())
 	}
 	fx.checkTimeout = testTimeout

@@ -76,7 +76,9 @@ func newFixture(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 		fx.setWebhook(name, hooks[name])
 	}
 	// A test can hold a request for its whole duration. Tests of the timeouts set their own.
-	fx.checkTimeout, fx.attemptTimeout, fx.unrestricted.ResponseHeaderTimeout = testTimeout, time.Hour, 0
+	fx.checkTimeout = testTimeout
+	fx.attemptTimeout = time.Hour
+	fx.unrestricted.ResponseHeaderTimeout = 0
 	t.Cleanup(func() { fx.Stop(context.Background()) })
 	return fx
 }

@@ -179,7 +179,8 @@ func (p *recorder) inOrder(t testing.TB, last map[uint64]uint64) {
 	next := map[uint64]uint64{}
 	for left := len(last); left > 0; {
 		e := wait(t, p.kept).Data
-		if next[e.ConversationID]++; e.Event.Seq != next[e.ConversationID] {
+		next[e.ConversationID]++
+		if e.Event.Seq != next[e.ConversationID] {
 			t.Fatalf("event %d came as number %d", e.Event.Seq, next[e.ConversationID])
 		}
 		if e.Event.Seq == last[e.ConversationID] {
@@ -285,7 +286,8 @@ func BenchmarkRequest(b *testing.B) {
 	r.start()
 	defer r.stop()
 	tenant, _ := r.host.Tenant("acme")
-	id, to := r.direct("ann", "bob"), r.worker.endpoint("acme", local(r.url))
+	id := r.direct("ann", "bob")
+	to := r.worker.endpoint("acme", local(r.url))
 	event := entity.JournalEntry{Ref: entity.Conversation(tenant, id), Seq: r.say(id, "what people say")}
 	var shown *pb.ShowWebhookResponse
 	var body []byte

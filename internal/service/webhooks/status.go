@@ -51,7 +51,8 @@ func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 	if u, err := url.Parse(tq.endpoint.url); err == nil {
 		s.Host = u.Host
 	}
-	s.Failures, s.Attempts = tq.events.failures+tq.checks.failures, append([]Attempt{}, tq.attempts...)
+	s.Failures = tq.events.failures + tq.checks.failures
+	s.Attempts = append([]Attempt{}, tq.attempts...)
 	for _, h := range []health{tq.events, tq.checks} {
 		if h.failures > 0 {
 			s.Error = fmt.Sprint(h.last)
@@ -84,7 +85,8 @@ func (w *Worker) Resume(t entity.Tenant) {
 }
 
 func (w *Worker) recordAttempt(tq *tenantQueue, a Attempt, err error) {
-	if a.TookMs = float64(time.Since(a.At).Microseconds()) / 1000; err != nil {
+	a.TookMs = float64(time.Since(a.At).Microseconds()) / 1000
+	if err != nil {
 		a.Result, a.Error = "failed", err.Error()
 	}
 	w.mu.Lock()

@@ -150,7 +150,8 @@ func New(cfg Config) (*Worker, error) {
 	}
 	w.attempts = cfg.Tenants.Limiter().NewPool(limiter.Config{Name: "webhooks", Capacity: maxInFlight})
 	w.checks = cfg.Tenants.Limiter().NewPool(limiter.Config{Name: "message_checks", Capacity: maxChecks})
-	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
+	w.show = cfg.Registry.ByName(showMethod)
+	if w.show == nil {
 		return nil, fmt.Errorf("method %s is not registered", showMethod)
 	}
 	w.showAccount, w.showReport = cfg.Registry.ByName(showAccountMethod), cfg.Registry.ByName(showReportMethod) // Registered by the same feature as showMethod.
@@ -178,7 +179,11 @@ func (w *Worker) updateQueue(t *tenancy.Tenant, tq *tenantQueue) *tenantQueue {
 	if tq.endpoint != nil && tq.endpoint.hook == hook {
 		return tq
 	}
-	tq.endpoint, tq.label, tq.events, tq.checks, tq.dropping = nil, "", health{}, health{}, false
+	tq.endpoint = nil
+	tq.label = ""
+	tq.events = health{}
+	tq.checks = health{}
+	tq.dropping = false
 	if hook.Set() {
 		tq.endpoint, tq.label = w.endpoint(t.Name, hook), t.Label()
 	}
@@ -279,7 +284,8 @@ func (w *Worker) dispatch() {
 	for w.node != nil && !w.stopped && len(w.runnable) > 0 {
 		tq := w.runnable[0]
 		w.runnable = w.runnable[1:]
-		if tq.listed = false; !w.ready(tq) {
+		tq.listed = false
+		if !w.ready(tq) {
 			continue // Since it was listed, the endpoint has failed or another attempt has started.
 		}
 		slot, err := w.attempts.Take(limiter.Party{Tenant: tq.number}, 1)
@@ -290,7 +296,8 @@ func (w *Worker) dispatch() {
 		}
 		t := tq.waiting[0]
 		tq.waiting[0] = task{} // Let the task be garbage collected.
-		if tq.waiting = tq.waiting[1:]; len(tq.waiting) == 0 {
+		tq.waiting = tq.waiting[1:]
+		if len(tq.waiting) == 0 {
 			delete(w.backlog, tq)
 		}
 		tq.inFlight++
@@ -378,7 +385,8 @@ func (w *Worker) updateHealth(tq *tenantQueue, h *health, how outcome, err error
 	failures := h.failures
 	switch how {
 	case delivered:
-		h.failures, h.pausedUntil = 0, time.Time{}
+		h.failures = 0
+		h.pausedUntil = time.Time{}
 	case vanished, unconfigured, unreadable, interrupted, circuitOpen: // These outcomes do not reflect the endpoint's health.
 	default:
 		h.failures++
@@ -391,8 +399,10 @@ func (w *Worker) updateHealth(tq *tenantQueue, h *health, how outcome, err error
 			h.pausedUntil = w.now().Add(min(minBreakerPause<<min(more, 16), maxBreakerPause))
 		}
 	}
-	first, well := failures == 0 && h.failures == 1, failures > 0 && h.failures == 0
-	tenant, drops := tq.tenant(), how == unconfigured && !tq.dropping
+	first := failures == 0 && h.failures == 1
+	well := failures > 0 && h.failures == 0
+	tenant := tq.tenant()
+	drops := how == unconfigured && !tq.dropping
 	tq.dropping = tq.dropping || drops
 	return func() {
 		switch {

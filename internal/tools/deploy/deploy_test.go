@@ -46,7 +46,10 @@ func render(t *testing.T, name string) string {
 		"quote":     strconv.Quote,
 		"sha256sum": func(string) string { return "checksum" },
 		"join":      func(string, []any) string { return "list" },
-		"toJson":    func(v any) (string, error) { text, err := stdjson.Marshal(v); return string(text), err },
+		"toJson": func(v any) (string, error) {
+			text, err := stdjson.Marshal(v)
+			return string(text), err
+		},
 	}).ParseGlob("../../../deploy/helm/kith/templates/*")
 	if err != nil {
 		t.Fatal(err)

@@ -80,7 +80,8 @@ func compile(ctx context.Context, root string, sources []string) (*pluginpb.Code
 	request, err := compileWith(ctx, &protocompile.SourceResolver{ImportPaths: []string{root}}, sources)
 	for _, f := range request.GetProtoFile() {
 		// Code for tests and custom features is generated next to its source, outside the shared package.
-		shared, own := path.Join(module, outputDir), path.Join(module, path.Dir(f.GetName()))
+		shared := path.Join(module, outputDir)
+		own := path.Join(module, path.Dir(f.GetName()))
 		if got := f.GetOptions().GetGoPackage(); slices.Contains(sources, f.GetName()) && got != shared && got != own {
 			return nil, fmt.Errorf("%s has go_package %q, want %q, or %q if it is not part of Kith", f.GetName(), got, shared, own)
 		}
@@ -94,8 +95,11 @@ func compileWith(ctx context.Context, resolver protocompile.Resolver, sources []
 	var faults []error
 	collect := func(e reporter.ErrorWithPos) { faults = append(faults, e) }
 	compiler := protocompile.Compiler{
-		Resolver:       protocompile.WithStandardImports(resolver),
-		Reporter:       reporter.NewReporter(func(e reporter.ErrorWithPos) error { collect(e); return nil }, collect),
+		Resolver: protocompile.WithStandardImports(resolver),
+		Reporter: reporter.NewReporter(func(e reporter.ErrorWithPos) error {
+			collect(e)
+			return nil
+		}, collect),
 		SourceInfoMode: protocompile.SourceInfoStandard, // Comments are copied to the Go code.
 		MaxParallelism: 1,                               // Makes the order of error messages stable.
 	}

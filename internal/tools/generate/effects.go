@@ -97,7 +97,8 @@ func (c *codeIndex) walkFrom(request, server string, own bool) *walker {
 
 // effectsOf returns the effects of all methods in a server.
 func (c *codeIndex) effectsOf(server string, shown map[string]effects) map[string]effects {
-	walks, users := map[string]*walker{}, map[effectSite]int{}
+	walks := map[string]*walker{}
+	users := map[effectSite]int{}
 	for request, m := range c.requests {
 		if m.offered {
 			walks[request] = c.walkFrom(request, server, true)
@@ -236,7 +237,8 @@ func (w *walker) literal(in fragment, name string, at token.Pos) {
 
 func (w *walker) emit(name string, at token.Pos) {
 	if e, ok := w.events[name]; ok {
-		if w.emitted[effectSite{text: e.name, at: at}] = true; !w.own {
+		w.emitted[effectSite{text: e.name, at: at}] = true
+		if !w.own {
 			w.run(name)
 		}
 	}
@@ -261,7 +263,8 @@ func (w *walker) call(in fragment, call *ast.CallExpr, known values) bool {
 	if f, ok := callee.(*types.Func); ok && f.FullName() == "errors.Is" {
 		return false // Comparing with an error does not return it.
 	}
-	passed, arguments := values{}, ""
+	passed := values{}
+	arguments := ""
 	if f, ok := callee.(*types.Func); ok {
 		for i, arg := range call.Args[:min(len(call.Args), f.Signature().Params().Len())] {
 			value := w.value(info, arg, known)
@@ -275,7 +278,9 @@ func (w *walker) call(in fragment, call *ast.CallExpr, known values) bool {
 
 // refusal records a call of entity.Error.With, with the parameter values that are known statically.
 func (w *walker) refusal(in fragment, call *ast.CallExpr, known values) {
-	info, args, text := in.pkg.TypesInfo, call.Args, ""
+	info := in.pkg.TypesInfo
+	args := call.Args
+	text := ""
 	for n := range ast.Preorder(call.Fun) {
 		if name, ok := n.(*ast.Ident); ok {
 			text += w.errors[info.Uses[name]]
@@ -284,7 +289,8 @@ func (w *walker) refusal(in fragment, call *ast.CallExpr, known values) {
 	text = errorParam.ReplaceAllStringFunc(text, func(param string) string {
 		value := anyValue
 		if len(args) > 0 {
-			value, args = w.value(info, args[0], known), args[1:]
+			value = w.value(info, args[0], known)
+			args = args[1:]
 		}
 		if value == anyValue {
 			return "<" + strings.Trim(param, "{}") + ">"

@@ -63,7 +63,8 @@ func keyOf(options optionReader, m *protogen.Message) ([]keyPart, error) {
 		return nil, err
 	}
 	fields := table.Descriptor().Fields()
-	key, names := table.Get(fields.ByName("key")).List(), table.Get(fields.ByName("names")).List()
+	key := table.Get(fields.ByName("key")).List()
+	names := table.Get(fields.ByName("names")).List()
 	var parts []keyPart
 	for i := range key.Len() {
 		kind := string(fields.ByName("key").Enum().Values().ByNumber(key.Get(i).Enum()).Name())

@@ -71,7 +71,8 @@ func addPublicAPI(ctx context.Context, request *pluginpb.CodeGeneratorRequest, f
 	for name, text := range sources {
 		dir := customPublicDir
 		if path.Dir(name) == publicPackageDir(serverPackage) {
-			dir, public.FileToGenerate = publicDir, append(public.FileToGenerate, name)
+			dir = publicDir
+			public.FileToGenerate = append(public.FileToGenerate, name)
 		}
 		fresh[dir+name] = []byte(text)
 	}

@@ -25,7 +25,8 @@ func (a *publicAPI) protoFiles() map[string]string {
 	goPackages := map[protoreflect.FullName]string{serverPackage: path.Join(module, publicGoDir)}
 	add := func(name string, pkg protoreflect.FullName, write func(*protoWriter)) {
 		w := &protoWriter{api: a, pkg: pkg, imports: map[string]bool{}}
-		if write(w); w.Len() > 0 {
+		write(w)
+		if w.Len() > 0 {
 			files[name] = w.header(name, goPackages[pkg]) + strings.ReplaceAll(w.String(), "{\n\n", "{\n")
 		}
 	}
@@ -153,9 +154,11 @@ func (w *protoWriter) types(messages []*protogen.Message, enums []*protogen.Enum
 }
 
 func (w *protoWriter) message(m *protogen.Message) {
-	fields, comment := m.Fields, commentText(m.Comments)
+	fields := m.Fields
+	comment := commentText(m.Comments)
 	if !w.api.used[m.Desc.FullName()] {
-		fields, comment = nil, string(m.Desc.Name())+" is a namespace for its nested types."
+		fields = nil
+		comment = string(m.Desc.Name()) + " is a namespace for its nested types."
 	}
 	w.comment(comment)
 	if len(fields)+len(m.Messages)+len(m.Enums) == 0 {
@@ -245,7 +248,8 @@ func (w *protoWriter) eventTypes() {
 	w.block("enum EventType", func() {
 		w.line("EVENT_TYPE_UNSPECIFIED = 0;")
 		for _, e := range events {
-			kind, name := "event", string(e.Desc.Name())
+			kind := "event"
+			name := string(e.Desc.Name())
 			if e.signal {
 				kind = "signal"
 			}

@@ -51,7 +51,8 @@ func readScript(text string, shown map[string]effects) {
 				e.Later = append(e.Later, said[2])
 			}
 		}
-		shown[words[1]], held = e, slices.Contains(words, "hold")
+		shown[words[1]] = e
+		held = slices.Contains(words, "hold")
 	}
 }
 

@@ -69,7 +69,8 @@ func (a *publicAPI) goTables(g *protogen.GeneratedFile, types map[string]bool) {
 	infos := map[string]string{}
 	var names []string
 	for _, m := range a.methods {
-		name, flags := m.Parent.GoName+m.GoName, ""
+		name := m.Parent.GoName + m.GoName
+		flags := ""
 		if types[name] {
 			name += "Method"
 		}
@@ -78,7 +79,8 @@ func (a *publicAPI) goTables(g *protogen.GeneratedFile, types map[string]bool) {
 		}
 		g.P("// ", strings.ReplaceAll(m.docAs(name), "\n", "\n// "))
 		g.P(fmt.Sprintf("var %s = Method[%s, %s]{MethodInfo{Name: %q%s}}\n", name, m.Input.GoIdent.GoName, m.Output.GoIdent.GoName, m.name(), flags))
-		names, infos[m.name()] = append(names, m.name()), name
+		names = append(names, m.name())
+		infos[m.name()] = name
 	}
 	slices.Sort(names)
 	g.P("// methods is sorted by name.\nvar methods = []*MethodInfo{")

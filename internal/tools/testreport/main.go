@@ -92,7 +92,8 @@ func read(in io.Reader, progress io.Writer) (results []*result, err error) {
 		name, _, subtest := strings.Cut(e.Test, "/")
 		key := [2]string{e.Package, name}
 		r := cmp.Or(running[key], &result{pkg: e.Package, name: name})
-		running[key], r.skipped = r, r.skipped || e.Action == "skip"
+		running[key] = r
+		r.skipped = r.skipped || e.Action == "skip"
 		if line := strings.TrimSpace(e.Output); !strings.HasPrefix(line, "=== ") && !strings.HasPrefix(line, "--- PASS") {
 			r.output = append(r.output, e.Output...)
 		}

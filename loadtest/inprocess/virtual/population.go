@@ -68,7 +68,8 @@ type Round struct {
 
 // Serve connects the hub to backend and to the population. Call it before Run.
 func (pop *Population) Serve(backend session.Backend) {
-	pop.signer, pop.wake = oracle.NewSigner(), make(chan struct{}, 1)
+	pop.signer = oracle.NewSigner()
+	pop.wake = make(chan struct{}, 1)
 	pop.Hub.Serve(backend, pop)
 	pop.Hub.SetFlusher(pop)
 }
@@ -114,12 +115,14 @@ func (pop *Population) Run(ctx context.Context, r Round) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-pop.wake:
-			if spare = pop.write(spare); len(pop.ready) > 0 {
+			spare = pop.write(spare)
+			if len(pop.ready) > 0 {
 				heard = time.Now()
 			}
 		case now := <-tick.C:
 			pop.Hub.Tick(now)
-			if r.Tick(run.through); now.Sub(heard) > cmp.Or(pop.Timeout, defaultTimeout) && len(pop.wake) == 0 {
+			r.Tick(run.through)
+			if now.Sub(heard) > cmp.Or(pop.Timeout, defaultTimeout) && len(pop.wake) == 0 {
 				return pop.giveUp()
 			}
 		}
@@ -132,7 +135,8 @@ func (pop *Population) Run(ctx context.Context, r Round) error {
 func (pop *Population) answer() bool {
 	for len(pop.ready) > 0 && pop.failed == nil {
 		t := pop.ready[len(pop.ready)-1]
-		pop.ready, t.marked = pop.ready[:len(pop.ready)-1], false
+		pop.ready = pop.ready[:len(pop.ready)-1]
+		t.marked = false
 		t.answer()
 	}
 	return pop.failed == nil

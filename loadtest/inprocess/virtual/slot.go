@@ -57,25 +57,32 @@ func newSlot(c *Population, r *round) *slot {
 	t.rules = simclient.Config{
 		Codec: codec, TextBytes: c.TextBytes, InFlight: c.InFlight, Senders: 2, Signer: c.signer,
 		Now: func() int64 { return 0 }, Through: func() { r.through++ },
-		May: func() bool { t.left--; return t.left >= 0 },
+		May: func() bool {
+			t.left--
+			return t.left >= 0
+		},
 	}
 	return t
 }
 
 // next starts the next exchange, if any.
 func (s *slot) next() {
-	c, r := s.population, s.round
-	if s.pair = nil; r.begun == r.Exchanges {
+	c := s.population
+	r := s.round
+	s.pair = nil
+	if r.begun == r.Exchanges {
 		return
 	}
 	n := r.Pair(r.begun)
 	for n < len(c.pairs) && c.pairs[n].slot != nil {
 		n = (n + 1) % len(c.pairs)
 	}
-	r.begun, c.exchanges = r.begun+1, c.exchanges+1
+	r.begun = r.begun + 1
+	c.exchanges = c.exchanges + 1
 	s.rules.Run = fmt.Sprintf("%08x", c.exchanges) // Keeps request IDs unique.
 	s.conversation = simclient.NewConversation(&s.rules, c.exchanges, []string{userName(2 * n), userName(2*n + 1)})
-	s.started, s.left = false, r.Messages
+	s.started = false
+	s.left = r.Messages
 	known := n < len(c.pairs)
 	if !known {
 		c.pairs = append(c.pairs, c.open(n))
@@ -84,7 +91,8 @@ func (s *slot) next() {
 	s.pair.slot = s
 	s.conversation.SetID(s.pair.conversation)
 	for i, p := range s.conversation.Users {
-		if p.Link = (clientConn{&s.pair.conns[i]}); !known {
+		p.Link = (clientConn{&s.pair.conns[i]})
+		if !known {
 			p.Script = signIn
 		}
 		if err := p.Greeted(); err != nil {
@@ -101,7 +109,8 @@ func (pop *Population) open(n int) *pair {
 	p := &pair{population: pop, number: n}
 	for i := range p.conns {
 		s := &p.conns[i]
-		s.pair, s.member = p, i
+		s.pair = p
+		s.member = i
 		s.session = pop.Hub.Open(s, codec.Dialect.Protocol)
 	}
 	return p
@@ -206,7 +215,8 @@ func (f *fakeConn) Write(b []byte) (unsent int) {
 // readIdle processes frames sent to an idle user, such as events from the user's own log. No messages are
 // outstanding, so any message is an error.
 func (f *fakeConn) readIdle(b []byte) {
-	c, n := f.pair.population, f.pair.number
+	c := f.pair.population
+	n := f.pair.number
 	rules := &simclient.Config{Codec: codec, Signer: oracle.NewSigner(), Now: func() int64 { return 0 }}
 	silent := simclient.NewConversation(rules, n, []string{userName(2*n + f.member)})
 	silent.SetID(f.pair.conversation)

@@ -117,7 +117,8 @@ func (s *server) chats(ctx context.Context, user string) (chats []chat, unread i
 		for _, d := range page.Dialogs {
 			chats = append(chats, chat{d.ID, d.Info.Name, d.State.Unread, d.State.Last.Body.Content.Text.Text})
 		}
-		if cursor = page.Cursor; cursor == "" {
+		cursor = page.Cursor
+		if cursor == "" {
 			return chats, unread, nil
 		}
 	}

@@ -49,11 +49,14 @@ func texts(list []message) []string {
 // checkTimeline looks for duplicates, disorder and gaps. A text can appear once, or as often as it was sent.
 // Texts such as "a#1" and "a#2" form a series, whose sent messages must be consecutive.
 func checkTimeline(list []message, sent map[string]int) error {
-	ids, shown, series := map[string]bool{}, map[string]int{}, map[string]int{}
+	ids := map[string]bool{}
+	shown := map[string]int{}
+	series := map[string]int{}
 	for i, m := range list {
 		name, suffix, _ := strings.Cut(m.Text, "#")
 		number, _ := strconv.Atoi(suffix) // Zero outside a series.
-		previous, isSent := series[name], m.Status == "sent"
+		previous := series[name]
+		isSent := m.Status == "sent"
 		shown[m.Text]++
 		var problem string
 		switch {
@@ -71,7 +74,8 @@ func checkTimeline(list []message, sent map[string]int) error {
 		if problem != "" {
 			return fmt.Errorf("invalid timeline: %q %s, in %q", m, problem, texts(list[max(0, i-12):min(len(list), i+3)]))
 		}
-		ids[m.ID], series[name] = true, number
+		ids[m.ID] = true
+		series[name] = number
 	}
 	return nil
 }

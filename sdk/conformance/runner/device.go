@@ -101,7 +101,8 @@ func (d *device) compareTimeline(ctx context.Context, id chatID, t timeline) err
 	if pending := withStatus(t.Messages, "pending"); len(pending) > 0 {
 		return mismatch{"pending messages", texts(pending), []string{}}
 	}
-	got, count := withStatus(t.Messages, "sent"), math.MaxInt
+	got := withStatus(t.Messages, "sent")
+	count := math.MaxInt
 	if t.HasOlder {
 		count = max(1, len(got))
 	}
@@ -136,7 +137,8 @@ func (d *device) compareChats(ctx context.Context, s state) error {
 		if i < 0 {
 			return mismatch{"chats", s.Chats, object{"includes": want}}
 		}
-		if want.Title = cmp.Or(want.Title, s.Chats[i].Title); s.Chats[i] != want {
+		want.Title = cmp.Or(want.Title, s.Chats[i].Title)
+		if s.Chats[i] != want {
 			return mismatch{"chat", s.Chats[i], want}
 		}
 	}
@@ -161,7 +163,9 @@ func (d *device) readAll(ctx context.Context, id chatID) error {
 			}
 			t := s.Timelines[id]
 			older := slices.DeleteFunc(withStatus(t.Messages, "sent"), func(m message) bool { return len(all) > 0 && m.Seq >= all[0].Seq })
-			if all, more = append(older, all...), t.HasOlder; more && len(older) == 0 {
+			all = append(older, all...)
+			more = t.HasOlder
+			if more && len(older) == 0 {
 				return mismatch{"messages after load_older", len(all), "more"}
 			}
 			return nil

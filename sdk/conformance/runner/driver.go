@@ -105,7 +105,9 @@ func (d *driver) start(ctx context.Context) error {
 	if err := process.Start(); err != nil {
 		return err
 	}
-	d.process, d.stdin, d.replies = process, stdin, make(chan reply)
+	d.process = process
+	d.stdin = stdin
+	d.replies = make(chan reply)
 	go d.read(stdout, d.replies)
 	return nil
 }
@@ -151,7 +153,9 @@ func (d *driver) reset() {
 	d.trace.reset()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.sent, d.updates, d.violation = map[string]int{}, 0, nil
+	d.sent = map[string]int{}
+	d.updates = 0
+	d.violation = nil
 }
 
 // countSent allows text to appear once more in a timeline.

@@ -178,7 +178,8 @@ func (p *proxy) fire(method string, actions ...string) *fault {
 		return nil
 	}
 	f := p.faults[i]
-	if f.fired = true; !f.Always {
+	f.fired = true
+	if !f.Always {
 		p.faults = slices.Delete(p.faults, i, i+1)
 	}
 	p.trace.add("fault %s on %s", f.Action, method)
@@ -220,7 +221,8 @@ func (p *proxy) repair() {
 	p.trace.add("repair")
 	p.locked(func() {
 		close(p.repaired)
-		p.offline, p.repaired = false, make(chan struct{})
+		p.offline = false
+		p.repaired = make(chan struct{})
 		p.faults = slices.DeleteFunc(p.faults, func(f *fault) bool { return f.fired })
 	})
 }

@@ -77,7 +77,8 @@ func newerJSON(value any, kind string) any {
 			value[i] = newerJSON(value[i], kind)
 		}
 	case object:
-		if kind = refineKind(kind, encode(value), value["type"] == "MessageSent"); kind == "UnknownContent" {
+		kind = refineKind(kind, encode(value), value["type"] == "MessageSent")
+		if kind == "UnknownContent" {
 			clear(value)
 		}
 		for _, field := range schema[kind] {

@@ -67,7 +67,8 @@ func (s *socket) relay(from *websocket.Conn, handle func(frame []byte) error) er
 			if s.isJSON {
 				frame, data, _ = bytes.Cut(data, []byte("\n"))
 			} else if body, n := protowire.ConsumeBytes(data); n >= 0 {
-				frame, data = body, data[n:]
+				frame = body
+				data = data[n:]
 			} else {
 				return protowire.ParseError(n)
 			}
@@ -155,7 +156,8 @@ func (s *socket) flush() error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	batch := s.batch
-	if s.batch = nil; batch == nil {
+	s.batch = nil
+	if batch == nil {
 		return nil
 	}
 	return s.write(s.client, batch)

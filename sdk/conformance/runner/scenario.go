@@ -34,7 +34,9 @@ type step struct {
 
 // UnmarshalYAML accepts "name" and "name: {arguments}".
 func (s *step) UnmarshalYAML(node *yaml.Node) error {
-	s.name, s.line, s.args = node.Value, node.Line, object{}
+	s.name = node.Value
+	s.line = node.Line
+	s.args = object{}
 	if node.Kind == yaml.MappingNode && len(node.Content) == 2 {
 		s.name = node.Content[0].Value
 		if err := node.Content[1].Decode(&s.args); err != nil {
@@ -231,7 +233,8 @@ func (r *run) expand(value any) (_ any, err error) {
 			var found any = r.vars
 			for key := range strings.SplitSeq(path, ".") {
 				fields, _ := found.(object)
-				if found = fields[key]; found == nil {
+				found = fields[key]
+				if found == nil {
 					return nil, fmt.Errorf("%s is not set", value)
 				}
 			}

@@ -140,7 +140,9 @@ func (s *server) run(ctx context.Context, args ...string) error {
 
 func (s *server) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, s.binary, args...)
-	cmd.Dir, cmd.Stderr, cmd.Env = s.dir, &s.log, []string{"KITH_CONFIG=kith.toml", "HOME=" + s.dir}
+	cmd.Dir = s.dir
+	cmd.Stderr = &s.log
+	cmd.Env = []string{"KITH_CONFIG=kith.toml", "HOME=" + s.dir}
 	return cmd
 }
 

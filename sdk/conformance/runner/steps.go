@@ -56,14 +56,17 @@ var actions = map[string]stepFunc{
 	"synced":    func(r *run, _ arguments) (object, error) { return nil, r.awaitSynced(r.ctx) },
 	"read_all":  func(r *run, a arguments) (object, error) { return nil, r.readAll(r.ctx, a.Chat) },
 
-	"server":       (*run).callServer,
-	"connect":      (*run).connect,
-	"post":         (*run).post,
-	"flood":        (*run).flood,
-	"group":        (*run).group,
-	"back_up":      func(r *run, _ arguments) (object, error) { return nil, r.server.backUp(r.ctx) },
-	"restore":      func(r *run, _ arguments) (object, error) { return nil, r.server.restore(r.ctx) },
-	"crash_server": func(r *run, _ arguments) (object, error) { r.server.kill(); return nil, r.server.start(r.ctx) },
+	"server":  (*run).callServer,
+	"connect": (*run).connect,
+	"post":    (*run).post,
+	"flood":   (*run).flood,
+	"group":   (*run).group,
+	"back_up": func(r *run, _ arguments) (object, error) { return nil, r.server.backUp(r.ctx) },
+	"restore": func(r *run, _ arguments) (object, error) { return nil, r.server.restore(r.ctx) },
+	"crash_server": func(r *run, _ arguments) (object, error) {
+		r.server.kill()
+		return nil, r.server.start(r.ctx)
+	},
 
 	"fault":         infallible(func(r *run, a arguments) { r.proxy.inject(a.fault) }),
 	"await_faults":  func(r *run, _ arguments) (object, error) { return nil, r.proxy.awaitFaults(r.ctx) },
@@ -285,7 +288,8 @@ func (r *run) expireTokens(arguments) {
 
 // measureRate measures how often the client calls a method. A slow machine only lowers the result.
 func (r *run) measureRate(a arguments) (object, error) {
-	started, before := time.Now(), r.proxy.count(a.Method, 0)
+	started := time.Now()
+	before := r.proxy.count(a.Method, 0)
 	time.Sleep(time.Second)
 	return object{"per_second": float64(r.proxy.count(a.Method, 0)-before) / time.Since(started).Seconds()}, nil
 }

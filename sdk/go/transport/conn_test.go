@@ -80,7 +80,8 @@ func command(t *testing.T, conn net.Conn) *protocol.Command {
 		head = append(head, one...)
 	}
 	size, _ := binary.Uvarint(head)
-	body, c := make([]byte, size), &protocol.Command{}
+	body := make([]byte, size)
+	c := &protocol.Command{}
 	if _, err := io.ReadFull(conn, body); err != nil {
 		t.Error(err)
 	}
@@ -189,7 +190,8 @@ type unwritableSocket struct{ socket }
 func (unwritableSocket) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
 func TestConn_FailedPongKeepsDisconnectCode(t *testing.T) {
-	ping, disconnect := &protocol.Reply{}, &protocol.Reply{Push: &protocol.Push{Disconnect: &protocol.Disconnect{Code: 4502}}}
+	ping := &protocol.Reply{}
+	disconnect := &protocol.Reply{Push: &protocol.Push{Disconnect: &protocol.Disconnect{Code: 4502}}}
 	url := server(t, func(conn net.Conn) { send(t, conn, replies(t, ping, disconnect)) })
 	s, err := dialSocket(testContext(t), Config{URL: url})
 	if err != nil {

@@ -114,7 +114,8 @@ func (h HTTP) do(ctx context.Context, verb, target string, header http.Header, b
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a valid HTTP URL: %w", h.URL, err)
 	}
-	r.Header, r.ContentLength = header, size
+	r.Header = header
+	r.ContentLength = size
 	if h.Token != "" {
 		r.Header.Set("Authorization", "Bearer "+h.Token)
 	}

@@ -66,7 +66,8 @@ func (w *webSocket) Read(p []byte) (n int, err error) {
 		if w.message == nil {
 			_, w.message, err = w.NextReader()
 		} else if n, err = w.message.Read(p); err == io.EOF {
-			w.message, err = nil, nil
+			w.message = nil
+			err = nil
 		}
 	}
 	if closed, ok := errors.AsType[*websocket.CloseError](err); ok && closed.Code != websocket.CloseAbnormalClosure {

@@ -82,7 +82,8 @@ func (s *Server) Start() {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	s.must(cmd.Start())
 	ended := make(chan struct{})
-	s.process, s.ended = cmd.Process, ended
+	s.process = cmd.Process
+	s.ended = ended
 	go func() { // Exits with the process.
 		_ = cmd.Wait() // The process is always killed, so an error is expected.
 		close(ended)
@@ -147,7 +148,9 @@ var program = sync.OnceValues(func() (string, error) {
 func output(dir, name string, args ...string) (string, error) {
 	var complaints bytes.Buffer
 	cmd := exec.Command(name, args...)
-	cmd.Dir, cmd.Env, cmd.Stderr = dir, startEnv, &complaints
+	cmd.Dir = dir
+	cmd.Env = startEnv
+	cmd.Stderr = &complaints
 	text, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("%s: %w\n%s", cmd, err, &complaints)

@@ -48,7 +48,8 @@ func (w *Sim) Open(d *Disk) (*storage.DB, error) {
 
 func (d *Disk) hook() {
 	if f := d.atSync; f != nil {
-		d.atSync, d.syncing = nil, true
+		d.atSync = nil
+		d.syncing = true
 		f()
 		d.syncing = false
 	}
@@ -84,7 +85,8 @@ func (d *Disk) torn(rng *rand.Rand) (*Disk, error) {
 	if err = errors.Join(err, keptErr, allErr); err != nil {
 		return nil, err
 	}
-	percent, sectors := []int{0, 50, 90, 100}[rng.IntN(4)], rand.New(rand.NewPCG(rng.Uint64(), 0))
+	percent := []int{0, 50, 90, 100}[rng.IntN(4)]
+	sectors := rand.New(rand.NewPCG(rng.Uint64(), 0))
 	for len(kept) < len(all) {
 		kept = append(kept, ^all[len(kept)]) // Lost bytes are inverted, because zeros would decrypt differently in each run.
 	}

@@ -14,18 +14,39 @@ var faults = []struct {
 	weight int
 	do     func(*Node) bool
 }{
-	{"power cuts", 3, func(n *Node) bool { n.CutPower(n.downtime()); return true }},
-	{"power cuts", 2, func(n *Node) bool { n.crashOnSync = true; return true }},
-	{"cluster-wide power cuts", 1, func(n *Node) bool { n.CutAllPower(); return true }},
+	{"power cuts", 3, func(n *Node) bool {
+		n.CutPower(n.downtime())
+		return true
+	}},
+	{"power cuts", 2, func(n *Node) bool {
+		n.crashOnSync = true
+		return true
+	}},
+	{"cluster-wide power cuts", 1, func(n *Node) bool {
+		n.CutAllPower()
+		return true
+	}},
 	{"partitions", 4, func(n *Node) bool { return n.partition(true, true) }},
 	{"one-way partitions", 1, func(n *Node) bool { return n.partition(true, false) }},
 	{"one-way partitions", 1, func(n *Node) bool { return n.partition(false, true) }},
 	{"broken links", 1, (*Node).breakLink},
-	{"bad networks", 3, func(n *Node) bool { n.network.bad = n.now + n.duration(); return true }},
-	{"slow disks", 2, func(n *Node) bool { n.slow = n.now + n.duration(); return true }},
-	{"frozen nodes", 2, func(n *Node) bool { n.frozen = n.now + n.duration(); return true }},
+	{"bad networks", 3, func(n *Node) bool {
+		n.network.bad = n.now + n.duration()
+		return true
+	}},
+	{"slow disks", 2, func(n *Node) bool {
+		n.slow = n.now + n.duration()
+		return true
+	}},
+	{"frozen nodes", 2, func(n *Node) bool {
+		n.frozen = n.now + n.duration()
+		return true
+	}},
 	{"trims", 3, (*Node).trimAll},
-	{"hand-overs", 3, func(n *Node) bool { defer n.Wake(); return n.Member.TransferLeadership() }},
+	{"hand-overs", 3, func(n *Node) bool {
+		defer n.Wake()
+		return n.Member.TransferLeadership()
+	}},
 	{"joins and removals", 3, (*Node).changeMembers},
 	{"lost disks", 2, (*Node).loseDiskAtWorstTime},
 }
@@ -93,7 +114,8 @@ func (w *Sim) CutAllPower() {
 // partition isolates n, and sometimes a second node, from the rest of the group. out and in select the
 // directions to block.
 func (n *Node) partition(out, in bool) bool {
-	d, side := n.duration(), []uint64{n.ID}
+	d := n.duration()
+	side := []uint64{n.ID}
 	if n.OneIn(3) {
 		side = append(side, n.anyID())
 	}
@@ -117,7 +139,8 @@ func (w *Sim) anyID() uint64 {
 
 // breakLink disconnects n from one random member. Both can still reach the rest of the group.
 func (n *Node) breakLink() bool {
-	other, d := n.anyID(), n.duration()
+	other := n.anyID()
+	d := n.duration()
 	n.block(n.ID, other, d)
 	n.block(other, n.ID, d)
 	return other != n.ID
@@ -134,7 +157,8 @@ func (n *Node) trimAll() bool {
 // loseDiskAtWorstTime destroys a follower's disk while only that follower and the leader have the latest
 // entries. It may then cut the leader's power as well.
 func (n *Node) loseDiskAtWorstTime() bool {
-	leader, w := n.Leader(), n.Sim
+	leader := n.Leader()
+	w := n.Sim
 	if leader == nil || leader == n || !w.canSpare(n) {
 		return false
 	}
@@ -145,7 +169,8 @@ func (n *Node) loseDiskAtWorstTime() bool {
 		if !w.faultsActive || !n.Running() || !w.canSpare(n) {
 			return
 		}
-		if w.loseDisk(n); leader.Running() && w.OneIn(2) {
+		w.loseDisk(n)
+		if leader.Running() && w.OneIn(2) {
 			leader.CutPower(w.duration())
 		}
 	})
@@ -165,7 +190,8 @@ func (w *Sim) canSpare(n *Node) bool {
 func (w *Sim) loseDisk(n *Node) {
 	w.Tracef("node %d loses its disk", n.ID)
 	s := n.server
-	if n.end(); !w.EmptyReturns {
+	n.end()
+	if !w.EmptyReturns {
 		s.retired = true
 		return
 	}

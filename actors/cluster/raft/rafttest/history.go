@@ -33,7 +33,8 @@ func (n *Node) noteApplied(e raft.Entry) {
 		n.Fail("node %d applies entry %d after %d", n.ID, e.Index, n.applied)
 		return
 	}
-	if n.applied++; e.Index > n.Last().Index {
+	n.applied++
+	if e.Index > n.Last().Index {
 		n.Tracef("node %d is the first to apply %v, of %d bytes", n.ID, e.EntryID, len(e.Data))
 		n.Counts["entries"]++
 		h.entries = append(h.entries, raft.Entry{EntryID: e.EntryID, Data: e.Data})
@@ -53,7 +54,8 @@ func (n *Node) noteMembers(index uint64) error {
 	if !slices.Equal(members.Voters, h.members.Voters) || !slices.Equal(members.Learners, h.members.Learners) {
 		n.Tracef("the members are %+v", members)
 		n.Counts["membership changes"]++
-		h.members, h.changed = members, index
+		h.members = members
+		h.changed = index
 	}
 	return err
 }
@@ -82,7 +84,8 @@ func (n *Node) noteSent(m *raft.Message) {
 	if kind != pb.MsgVoteResp && kind != pb.MsgAppResp || m.GetReject() || kind == pb.MsgAppResp && m.GetIndex() == 0 {
 		return
 	}
-	if n.server.promised = max(n.server.promised, m.GetTerm()); m.GetTerm() < n.promisedBefore {
+	n.server.promised = max(n.server.promised, m.GetTerm())
+	if m.GetTerm() < n.promisedBefore {
 		n.Fail("node %d responded in term %d, but had reached term %d before its restart", n.ID, m.GetTerm(), n.promisedBefore)
 	}
 	if kind != pb.MsgVoteResp {
@@ -92,7 +95,8 @@ func (n *Node) noteSent(m *raft.Message) {
 	if earlier := n.history.votes[vote]; earlier != 0 && earlier != m.GetTo() {
 		n.Fail("node %d votes for %d and for %d in term %d", n.ID, earlier, m.GetTo(), m.GetTerm())
 	}
-	if n.history.votes[vote] = m.GetTo(); n.faultsActive && n.OneIn(10) {
+	n.history.votes[vote] = m.GetTo()
+	if n.faultsActive && n.OneIn(10) {
 		n.Counts["faults"]++
 		n.After(0, func() { n.CutPower(n.Latency()) })
 	}

@@ -38,7 +38,8 @@ func (n *Node) send(m *raft.Message) {
 	bad := n.network.bad > n.now
 	switch {
 	case !n.Reaches(n.ID, m.GetTo()), bad && n.OneIn(6):
-		if n.Counts["messages lost"]++; n.OneIn(4) {
+		n.Counts["messages lost"]++
+		if n.OneIn(4) {
 			n.After(n.Latency(), func() { n.Member.Unreachable(m.GetTo()) })
 		}
 		return

@@ -71,7 +71,8 @@ func (w *Sim) Leader() (leader *Node) {
 	term := uint64(0)
 	for _, n := range w.Nodes() {
 		if s := n.Member.Status(); s.Leading && s.Term > term {
-			leader, term = n, s.Term
+			leader = n
+			term = s.Term
 		}
 	}
 	return leader
@@ -110,7 +111,8 @@ func (w *Sim) fetch(s *server) bool {
 	}
 	w.Tracef("node %d fetches a snapshot from node %d", s.id, from.ID)
 	w.Counts["copies"]++
-	s.rows, s.needs = from.server.rows.clone(), 0
+	s.rows = from.server.rows.clone()
+	s.needs = 0
 	return true
 }
 
@@ -184,7 +186,8 @@ func (n *Node) write(t *Task) {
 	for t.Wait() {
 		n.server.log.atSync = func() { n.sync(t) }
 		worked := n.Member.Write()
-		if n.server.log.atSync = nil; worked {
+		n.server.log.atSync = nil
+		if worked {
 			n.Wake()
 		}
 	}
@@ -222,7 +225,8 @@ func (m checkedMachine) Apply(e raft.Entry) error {
 	if n.ended {
 		return errEnded
 	}
-	if n.noteApplied(e); n.failure != nil {
+	n.noteApplied(e)
+	if n.failure != nil {
 		return n.failure
 	}
 	if err := n.machine.Apply(e); err != nil {
@@ -240,7 +244,8 @@ func (m checkedMachine) Sync() error {
 }
 
 func (n *Node) changed() {
-	if n.noteStatus(n.Member.Status()); n.Changed != nil {
+	n.noteStatus(n.Member.Status())
+	if n.Changed != nil {
 		n.Changed()
 	}
 }
@@ -264,12 +269,14 @@ func (n *Node) failed(err error) {
 // CutPower crashes the node and restarts it after the given time. It must not be called from a Task.
 func (n *Node) CutPower(off time.Duration) {
 	s := n.server
-	if n.Tracef("node %d is off for %v", n.ID, off); s.rows.syncing || s.log.syncing {
+	n.Tracef("node %d is off for %v", n.ID, off)
+	if s.rows.syncing || s.log.syncing {
 		n.Counts["power cuts inside an fsync"]++
 	}
 	rows, rowsErr := s.rows.cut(n.DB, n.Rand)
 	log, logErr := s.log.cut(n.logStore, n.Rand)
-	if n.end(); n.Check(errors.Join(rowsErr, logErr)) {
+	n.end()
+	if n.Check(errors.Join(rowsErr, logErr)) {
 		s.rows, s.log = rows, log
 		n.Sim.After(off, func() { n.start(s) })
 	}
@@ -277,7 +284,8 @@ func (n *Node) CutPower(off time.Duration) {
 
 // end stops the node without notifying its peers.
 func (n *Node) end() {
-	n.ended, n.server.node = true, nil
+	n.ended = true
+	n.server.node = nil
 	n.Member.Stop()
 	for _, t := range n.tasks {
 		t.run()

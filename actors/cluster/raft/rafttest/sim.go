@@ -114,7 +114,8 @@ func (w *Sim) guard(f func()) {
 
 func (w *Sim) switchOff() {
 	for _, s := range w.servers {
-		if s.retired = true; s.node != nil {
+		s.retired = true
+		if s.node != nil {
 			s.node.end()
 		}
 	}
@@ -123,7 +124,12 @@ func (w *Sim) switchOff() {
 // Found bootstraps a new group from the store on the given disk, stopping any existing group first.
 func (w *Sim) Found(app App, rows *Disk) {
 	w.switchOff()
-	w.app, w.events, w.servers, w.first, w.network, w.change = app, nil, nil, rows, network{}, change{}
+	w.app = app
+	w.events = nil
+	w.servers = nil
+	w.first = rows
+	w.network = network{}
+	w.change = change{}
 	voters := w.Voters
 	if voters == 0 {
 		voters = []int{3, 3, 3, 4, 5}[w.Rand.IntN(5)]
@@ -163,7 +169,8 @@ func (w *Sim) Err() error { return w.failure }
 // Tracef adds a line to the trace.
 func (w *Sim) Tracef(format string, args ...any) {
 	line := fmt.Sprintf("%12v ", w.now) + fmt.Sprintf(format, args...)
-	if _, _ = w.digest.Write([]byte(line)); w.Trace != nil { // Writing to a hash cannot fail.
+	_, _ = w.digest.Write([]byte(line))
+	if w.Trace != nil { // Writing to a hash cannot fail.
 		w.Trace("%s", line)
 	}
 }

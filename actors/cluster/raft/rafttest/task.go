@@ -17,7 +17,8 @@ func (n *Node) Go(work func(*Task)) *Task {
 	t := &Task{node: n, resume: make(chan struct{}), back: make(chan struct{})}
 	n.tasks = append(n.tasks, t)
 	go func() {
-		if <-t.resume; !n.ended {
+		<-t.resume
+		if !n.ended {
 			n.guard(func() { work(t) })
 		}
 		t.over = true
@@ -51,7 +52,8 @@ func (t *Task) Sleep(d time.Duration) bool {
 // Wait blocks until Wake is called, or returns immediately if a wakeup is pending. It reports whether the
 // node is still running.
 func (t *Task) Wait() bool {
-	if t.idle = !t.woken; t.idle {
+	t.idle = !t.woken
+	if t.idle {
 		t.yield()
 	}
 	t.woken = false
@@ -60,7 +62,8 @@ func (t *Task) Wait() bool {
 
 // Wake unblocks Wait after a random scheduling delay.
 func (t *Task) Wake() {
-	if t.woken = true; t.idle {
+	t.woken = true
+	if t.idle {
 		t.idle = false
 		t.node.After(t.node.SchedulingDelay(), t.run)
 	}

@@ -36,7 +36,8 @@ func ended(v *entity.View, req *pb.AnswerEndingRequest) (*pb.AnswerEndingRespons
 	if openAnswers.Has(v, pb.OpenAnswerKey{Seq: req.Question}) {
 		return &pb.AnswerEndingResponse{}, nil
 	}
-	resp, looked := &pb.AnswerEndingResponse{Ending: pb.Generated_DROPPED}, 0
+	resp := &pb.AnswerEndingResponse{Ending: pb.Generated_DROPPED}
+	looked := 0
 	v.MessagesBefore(v.Head().Seq+1, func(e *entity.Event) bool {
 		if sent, ok := e.Body.(*pb.MessageSent); ok && sent.Generated != nil && sent.ReplyTo == req.Question {
 			resp.Ending = sent.Generated.Ending
@@ -66,7 +67,11 @@ func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, 
 		parts.DeleteAll(tx, pb.AnswerPartBySeq(req.Question))
 		tx.AsAssistant(a.Assistant, func() { tx.Signal(&pb.AnswerChunk{Question: req.Question, Attempt: a.Attempt + 1}) })
 	}
-	a.Attempt, a.Length, a.Bytes, a.LastPart, a.GrownAt = a.Attempt+1, 0, 0, 0, tx.Now().UnixMilli()
+	a.Attempt = a.Attempt + 1
+	a.Length = 0
+	a.Bytes = 0
+	a.LastPart = 0
+	a.GrownAt = tx.Now().UnixMilli()
 	openAnswers.Put(tx, key, a)
 	return &pb.BeginAnswerResponse{
 		Attempt: a.Attempt, Last: a.Attempt == maxAttempts, Assistant: a.Assistant, Asker: conversation.Name(tx, a.Asker),
@@ -94,7 +99,8 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 	if !checkOpen(tx, req.Question) {
 		return &pb.WriteAnswerResponse{Over: true}, nil
 	}
-	a, ending := openAnswers.Edit(tx, pb.OpenAnswerKey{Seq: req.Question}), req.Ending
+	a := openAnswers.Edit(tx, pb.OpenAnswerKey{Seq: req.Question})
+	ending := req.Ending
 	if a.Attempt != req.Attempt || a.Attempt == 0 {
 		return &pb.WriteAnswerResponse{Over: true}, nil
 	}
@@ -103,7 +109,8 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		openAnswers.Put(tx, pb.OpenAnswerKey{Seq: req.Question}, a.CloneVT())
 	}
 	if r := req.Receipt.CloneVT(); r != nil {
-		r.Asker, r.Authors = a.Asker, conversation.DedupAuthors(r.Authors)
+		r.Asker = a.Asker
+		r.Authors = conversation.DedupAuthors(r.Authors)
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: req.Question}, r)
 	}
 	if req.Text != "" && req.Offset == a.Length {
@@ -132,7 +139,9 @@ func appendChunk(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string)
 	key := pb.AnswerPartKey{Seq: question, Offset: a.LastPart}
 	last, _ := parts.Get(tx, key)
 	a.LastPart = store(tx, key, last.GetText()+piece, 0)
-	a.Length, a.Bytes, a.GrownAt = a.Length+uint32(conversation.UTF16Units(piece)), a.Bytes+uint32(len(piece)), tx.Now().UnixMilli()
+	a.Length = a.Length + uint32(conversation.UTF16Units(piece))
+	a.Bytes = a.Bytes + uint32(len(piece))
+	a.GrownAt = tx.Now().UnixMilli()
 	openAnswers.Put(tx, pb.OpenAnswerKey{Seq: question}, a)
 }
 
@@ -141,7 +150,8 @@ func store(tx *entity.Tx, key pb.AnswerPartKey, text string, asker uint32) (last
 	for last = key.Offset; text != ""; {
 		part := entity.Truncate(text, partBytes)
 		parts.Put(tx, key, &pb.AnswerPart{Text: part, Asker: asker})
-		last, text = key.Offset, text[len(part):]
+		last = key.Offset
+		text = text[len(part):]
 		key.Offset += uint32(conversation.UTF16Units(part))
 	}
 	return last
@@ -176,7 +186,8 @@ func retryStalled(tx *entity.Tx, req *pb.RetryStalledRequest) (*pb.RetryStalledR
 	}
 	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question})
 	since := func(at int64) time.Duration { return tx.Now().Sub(time.UnixMilli(at)).Abs() } // The clock may have been set back.
-	grows, overdue := since(a.GrownAt) < retryInterval/2, since(a.AskedAt) >= maxAnswerTime*time.Duration(max(1, tx.Policy().ClockSpeed))
+	grows := since(a.GrownAt) < retryInterval/2
+	overdue := since(a.AskedAt) >= maxAnswerTime*time.Duration(max(1, tx.Policy().ClockSpeed))
 	switch {
 	case overdue && grows:
 		end(tx, req.Question, pb.Generated_TOO_LONG)
@@ -196,25 +207,33 @@ func keepsText(ending pb.Generated_Ending) bool { return ending <= pb.Generated_
 // end stores an open answer as a message and returns its seq. Call checkOpen first.
 func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64) {
 	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
-	asked, whole := tx.Event(question), ""
+	asked := tx.Event(question)
+	whole := ""
 	if keepsText(ending) && conversation.KeepsLonger(tx, asked.Body.(*pb.MessageSent).AutoDeleteSeconds) {
 		ending = pb.Generated_WITHDRAWN // The answer could quote a disappearing question and outlive it.
 	}
 	if keepsText(ending) {
 		whole = textAt(tx, question)
 	}
-	label, shown := labelOf(tx, question, a.Assistant, ending), conversation.TruncateText(tx, whole)
-	label.More, label.Care = len(shown) < len(whole), a.Care
-	if label.Notice = strings.TrimSpace(shown) == ""; label.Notice {
-		shown, label.More = fallbackText(label.Ending), false
+	label := labelOf(tx, question, a.Assistant, ending)
+	shown := conversation.TruncateText(tx, whole)
+	label.More = len(shown) < len(whole)
+	label.Care = a.Care
+	label.Notice = strings.TrimSpace(shown) == ""
+	if label.Notice {
+		shown = fallbackText(label.Ending)
+		label.More = false
 	}
 	message := &pb.MessageSent{Content: pb.TextContent(shown), ReplyTo: question, Generated: label}
 	if conversation.AllMayRead(tx, question) {
-		message.Replied, message.RepliedBy = asked.Body.(*pb.MessageSent), asked.By
+		message.Replied = asked.Body.(*pb.MessageSent)
+		message.RepliedBy = asked.By
 	}
 	tx.AsAssistant(a.Assistant, func() {
 		if !mayWrite(tx, a, shown) || !mayWrite(tx, a, whole) {
-			label.Ending, label.Notice, label.More = pb.Generated_BLOCKED, true, false
+			label.Ending = pb.Generated_BLOCKED
+			label.Notice = true
+			label.More = false
 			message.Content.GetText().Text = fallbackText(label.Ending)
 		}
 		seq = conversation.Send(tx, message)
@@ -256,7 +275,8 @@ func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generat
 			ending = pb.Generated_REFUSED
 		}
 	}
-	a, id := tx.Policy().Assistant(assistant), tx.KeyedHash("generated", strconv.FormatUint(tx.Self().ID, 10), strconv.FormatUint(question, 10))
+	a := tx.Policy().Assistant(assistant)
+	id := tx.KeyedHash("generated", strconv.FormatUint(tx.Self().ID, 10), strconv.FormatUint(question, 10))
 	return &pb.Generated{Provider: a.GetProvider(), Model: a.GetModel(), Id: hex.EncodeToString(id[:8]), Ending: ending}
 }
 

@@ -70,7 +70,8 @@ func history(v *entity.View, req *pb.AssistantHistoryRequest) (*pb.AssistantHist
 	egress.Prefetch(eventsOf(earlier), len(earlier))
 	fresh := true // True while only forwarded messages separate s from the question.
 	for _, s := range earlier {
-		switch fresh = fresh && s.sent.Forwarded != nil; {
+		fresh = fresh && s.sent.Forwarded != nil
+		switch {
 		case s.sent.Forwarded != nil && (!fresh || len(resp.Forwarded) == maxTurns), egress.Check(s.Event, s.sent) != nil:
 		case s.sent.Forwarded == nil:
 			talked = append(talked, s)
@@ -98,7 +99,8 @@ func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMe
 			Question: egress.RedactedText(talked[i].sent.Content), Answer: conversation.PlainText(answer.sent.Content),
 			Grants: r.GetGrants(), Forwarded: r.GetForwarded(), Authors: r.GetAuthors(),
 		}
-		if room -= len(turn.Question) + len(turn.Answer); room < 0 || len(all) == maxTurns {
+		room -= len(turn.Question) + len(turn.Answer)
+		if room < 0 || len(all) == maxTurns {
 			break
 		}
 		all = append(all, turn)
@@ -113,7 +115,8 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	if err != nil && !visits {
 		return nil, err
 	}
-	resp, below := &pb.ReadPassagesResponse{}, v.Head().Seq+1
+	resp := &pb.ReadPassagesResponse{}
+	below := v.Head().Seq + 1
 	if req.Before > 0 {
 		below = v.FirstSince(req.Before)
 	}
@@ -131,7 +134,8 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	default:
 		most := max(defaultScanned, budgetOf(req).messages)
 		found, looked := latest(v, below, req.Since, most)
-		resp.Partial, resp.Discussed = looked > most, hasComments(v, below)
+		resp.Partial = looked > most
+		resp.Discussed = hasComments(v, below)
 		addPassages(v, me, req, found, resp)
 	}
 	slices.Reverse(resp.Passages)
@@ -150,7 +154,8 @@ func budgetOf(req *pb.ReadPassagesRequest) replyBudget {
 
 // take charges text to the budget and reports whether it fits.
 func (r *replyBudget) take(text string) bool {
-	r.messages, r.bytes = r.messages-1, r.bytes-len(text)
+	r.messages = r.messages - 1
+	r.bytes = r.bytes - len(text)
 	return r.messages >= 0 && r.bytes >= 0
 }
 
@@ -160,7 +165,8 @@ func addPassages(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, fou
 	if len(found) == 0 {
 		return 0
 	}
-	egress, room := conversation.NewEgressFilter(v), budgetOf(req)
+	egress := conversation.NewEgressFilter(v)
+	room := budgetOf(req)
 	egress.Prefetch(eventsOf(found), len(found))
 	for _, s := range found {
 		if req.ForAll && s.Seq < max(conversation.Of(v).LatestFrom, conversation.Of(v).PublicFrom) || lacksGrant(v, me, s, req.Grants) || egress.Check(s.Event, s.sent) != nil {
@@ -214,10 +220,14 @@ func hasComments(v *entity.View, below uint64) bool {
 // readComments collects the newest comments from the threads of recent posts, including posts that predate
 // the time range. Each thread applies its own access checks and egress filter.
 func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, resp *pb.ReadPassagesResponse) {
-	scope, looked, threads, effort := v.ReadScope(v.Caller()), 0, 0, uint32(0)
+	scope := v.ReadScope(v.Caller())
+	looked := 0
+	threads := 0
+	effort := uint32(0)
 	prefetchThreads(v, scope, req, below)
 	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
-		if looked++; looked > defaultScanned || threads == maxThreads || effort >= maxEffort {
+		looked++
+		if looked > defaultScanned || threads == maxThreads || effort >= maxEffort {
 			resp.Partial = resp.Partial || effort >= maxEffort || key.Seq >= v.FirstSince(req.Since)
 			break
 		}
@@ -226,18 +236,22 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 		}
 		thread := v.ThreadNumber(v.Self().ID, key.Seq)
 		read := readThread(v, req, thread)
-		threads, effort = threads+1, effort+read.GetCost()
-		resp.LeftOut, resp.Partial = resp.LeftOut+read.GetLeftOut(), resp.Partial || read.GetPartial()
+		threads = threads + 1
+		effort = effort + read.GetCost()
+		resp.LeftOut = resp.LeftOut + read.GetLeftOut()
+		resp.Partial = resp.Partial || read.GetPartial()
 		for _, p := range slices.Backward(read.GetPassages()) {
 			p = p.CloneVT()
-			p.Thread, p.Post = thread, key.Seq
+			p.Thread = thread
+			p.Post = key.Seq
 			resp.Passages = append(resp.Passages, p)
 		}
 	}
 	slices.SortStableFunc(resp.Passages, func(a, b *pb.Passage) int { return cmp.Compare(b.At, a.At) })
 	room := budgetOf(req)
 	if full := slices.IndexFunc(resp.Passages, func(p *pb.Passage) bool { return !room.take(p.Text) }); full >= 0 {
-		resp.Passages, resp.Partial = resp.Passages[:full], true
+		resp.Passages = resp.Passages[:full]
+		resp.Partial = true
 	}
 }
 
@@ -257,7 +271,8 @@ func prefetchThreads(v *entity.View, scope entity.ReadScope, req *pb.ReadPassage
 // readThread returns nil if the thread is damaged, so that the other threads can still be read.
 func readThread(v *entity.View, req *pb.ReadPassagesRequest, thread uint64) *pb.ReadPassagesResponse {
 	one := req.CloneVT()
-	one.ConversationId, one.Comments = thread, false
+	one.ConversationId = thread
+	one.Comments = false
 	return entity.AskOptional[*pb.ReadPassagesResponse](v, one)
 }
 
@@ -289,7 +304,8 @@ func latest(v *entity.View, below uint64, since int64, most int) (found []visibl
 	}
 	v.PrefetchVisible(scope, recent, most)
 	for e := range recent {
-		if looked++; looked > most {
+		looked++
+		if looked > most {
 			break
 		}
 		found = appendVisible(found, v.Visible(e, scope))
@@ -299,7 +315,8 @@ func latest(v *entity.View, below uint64, since int64, most int) (found []visibl
 
 // chosen returns the messages at seqs that the caller can read, newest first.
 func chosen(v *entity.View, seqs []uint64) (found []visibleMessage) {
-	scope, events := v.ReadScope(v.Caller()), eventsAt(v, seqs)
+	scope := v.ReadScope(v.Caller())
+	events := eventsAt(v, seqs)
 	v.PrefetchVisible(scope, slices.Values(events), len(events))
 	for _, e := range events {
 		found = appendVisible(found, v.Visible(e, scope))

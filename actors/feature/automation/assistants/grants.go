@@ -59,7 +59,8 @@ func grant(tx *entity.Tx, req *pb.GrantRequest) (*pb.GrantResponse, error) {
 }
 
 func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
-	a, lasts := tx.Policy().Assistant(req.Assistant), time.Duration(req.Seconds)*time.Second
+	a := tx.Policy().Assistant(req.Assistant)
+	lasts := time.Duration(req.Seconds) * time.Second
 	switch {
 	case a == nil:
 		return nil, errAssistantNotFound
@@ -77,7 +78,9 @@ func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
 		if !isID(req.ConversationId) || req.Since < 0 || req.Before != 0 && req.Before <= req.Since {
 			return nil, entity.ErrFieldInvalid.With("conversation_id", "is required for this scope, with a time range that ends after it starts")
 		}
-		g.ConversationId, g.Since, g.Before = req.ConversationId, req.Since, req.Before
+		g.ConversationId = req.ConversationId
+		g.Since = req.Since
+		g.Before = req.Before
 	case pb.Grant_MESSAGES:
 		if n := len(req.Messages); n == 0 || n > maxChosen || slices.ContainsFunc(req.Messages, func(m *pb.AnswerSource) bool { return !isID(m.ConversationId) || !isID(m.Seq) }) {
 			return nil, entity.ErrFieldInvalid.With("messages", fmt.Sprintf("must have 1 to %d items, each with a conversation_id and a seq", maxChosen))
@@ -92,7 +95,8 @@ func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
 		if !(math.Abs(req.Latitude) <= 90 && math.Abs(req.Longitude) <= 180) { // The negation also rejects NaN.
 			return nil, conversation.ErrInvalidCoordinates
 		}
-		g.Latitude, g.Longitude = math.Round(req.Latitude*10)/10, math.Round(req.Longitude*10)/10
+		g.Latitude = math.Round(req.Latitude*10) / 10
+		g.Longitude = math.Round(req.Longitude*10) / 10
 	}
 	return g, nil
 }
@@ -186,7 +190,8 @@ func abortAnswers(tx *entity.Tx, which func(*pb.OpenQuestion) bool) bool {
 	}
 	for _, key := range keys {
 		q := openQuestions.Edit(tx, key)
-		q.Grants, q.Withdrawn = nil, true
+		q.Grants = nil
+		q.Withdrawn = true
 		openQuestions.Put(tx, key, q)
 		if q.ConversationId != 0 {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, q.ConversationId), &pb.AbortAnswerRequest{Question: q.Question})

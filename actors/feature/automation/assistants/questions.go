@@ -44,7 +44,8 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	if err := requireRoom(tx, me); err != nil {
 		return err
 	}
-	question, now := tx.Head().Message, tx.Now().UnixMilli()
+	question := tx.Head().Message
+	now := tx.Now().UnixMilli()
 	openAnswers.Put(tx, pb.OpenAnswerKey{Seq: question}, &pb.OpenAnswer{Assistant: assistant, Asker: me.Number, AskedAt: now, GrownAt: now})
 	tx.EmitAnonymous(&pb.AnswerPending{Question: question, Assistant: assistant})
 	scheduleRetry(tx, question)
@@ -89,7 +90,8 @@ func isActiveAssistant(v entity.Viewer, userID string) bool {
 func requireRoom(tx *entity.Tx, me *pb.Member) error {
 	all, own := 0, 0
 	for _, answer := range openAnswers.Scan(tx, nil) {
-		if all++; answer.Asker == me.Number {
+		all++
+		if answer.Asker == me.Number {
 			own++
 		}
 	}
@@ -168,7 +170,8 @@ func listOpenAnswers(v *entity.View, _ *pb.OpenAnswersRequest) (*pb.OpenAnswersR
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
-	resp, scope := &pb.OpenAnswersResponse{}, v.ReadScope(v.Caller())
+	resp := &pb.OpenAnswersResponse{}
+	scope := v.ReadScope(v.Caller())
 	for key, a := range openAnswers.Scan(v, nil) {
 		item := &pb.OpenAnswerItem{Question: key.Seq, Assistant: a.Assistant, Attempt: a.Attempt, Length: a.Length}
 		if scope.Allows(key.Seq) {
@@ -209,12 +212,14 @@ func text(v *entity.View, req *pb.AnswerTextRequest) (*pb.AnswerTextResponse, er
 	first, _ := partAt(v, req.Seq, req.Offset)
 	var page strings.Builder
 	for _, part := range parts.ScanRange(v, first, pb.AnswerPartKey{Seq: req.Seq + 1}) {
-		if resp.More = page.Len()+len(part.Text) > maxTextPage; resp.More {
+		resp.More = page.Len()+len(part.Text) > maxTextPage
+		if resp.More {
 			break
 		}
 		page.WriteString(part.Text)
 	}
-	resp.Offset, resp.Text = first.Offset, page.String()
+	resp.Offset = first.Offset
+	resp.Text = page.String()
 	return resp, nil
 }
 

@@ -26,7 +26,8 @@ func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, e
 		depersonalize(r)
 		hideSources(v, req.Seq, r)
 	}
-	r.Asker, r.Authors = 0, nil
+	r.Asker = 0
+	r.Authors = nil
 	return r, nil
 }
 
@@ -98,7 +99,8 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetAnswersRequest) (*pb.ForgetAnswersR
 	var theirs []pb.AnswerReceiptKey
 	looked := 0
 	for key, r := range receipts.ScanRange(tx, pb.AnswerReceiptKey{Seq: req.From}, pb.AnswerReceiptKey{Seq: tx.Head().Seq + 1}) {
-		if looked++; looked > scanBatch || len(theirs) == eraseBatch {
+		looked++
+		if looked > scanBatch || len(theirs) == eraseBatch {
 			tx.Continue(&pb.ForgetAnswersRequest{Member: req.Member, From: key.Seq})
 			break
 		}

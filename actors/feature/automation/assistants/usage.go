@@ -38,13 +38,17 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 		return nil, errAssistantNotFound
 	}
 	closeCrashed(tx, req.ServerStartedAt)
-	resp, earlier := &pb.AdmitQuestionResponse{Strict: user.IsMinor(tx)}, 0
+	resp := &pb.AdmitQuestionResponse{Strict: user.IsMinor(tx)}
+	earlier := 0
 	for key, q := range openQuestions.Scan(tx, nil) {
 		if left := time.UnixMilli(q.Until).Sub(tx.Now()); left <= 0 || left > 2*openFor {
 			continue // The row has expired, or was written while the clock was far ahead.
 		}
-		if earlier++; q.ConversationId != 0 && q.ConversationId == req.ConversationId && q.Question == req.Question {
-			if resp.Use, resp.Grants = key.Number, q.Grants; q.Withdrawn {
+		earlier++
+		if q.ConversationId != 0 && q.ConversationId == req.ConversationId && q.Question == req.Question {
+			resp.Use = key.Number
+			resp.Grants = q.Grants
+			if q.Withdrawn {
 				resp.Refusal = pb.Generated_WITHDRAWN
 			} else if !user.Consented(tx, askPurpose) { // The server restarted with a different provider.
 				resp.Refusal = pb.Generated_NO_CONSENT
@@ -173,7 +177,11 @@ func recordOutcome(tx *entity.Tx, req *pb.RecordOutcomeRequest) (*pb.RecordOutco
 		return &pb.RecordOutcomeResponse{}, nil
 	}
 	use := req.Outcome.CloneVT()
-	use.At, use.Assistant, use.Model, use.ByApi, use.Scopes = begun.At, begun.Assistant, begun.Model, begun.ByApi, begun.Scopes
+	use.At = begun.At
+	use.Assistant = begun.Assistant
+	use.Model = begun.Model
+	use.ByApi = begun.ByApi
+	use.Scopes = begun.Scopes
 	if q.Withdrawn {
 		use.Ending = pb.Generated_WITHDRAWN
 	}

@@ -16,7 +16,8 @@ func check(v *entity.View, report func(sentence string)) {
 		}
 		var bytes, last uint32
 		for at, part := range parts.Scan(v, pb.AnswerPartBySeq(key.Seq)) {
-			bytes, last = bytes+uint32(len(part.Text)), at.Offset
+			bytes = bytes + uint32(len(part.Text))
+			last = at.Offset
 		}
 		if bytes != a.Bytes || last != a.LastPart {
 			report(fmt.Sprintf("the answer to message %d has %d bytes and its last part at %d, but its row records %d and %d", key.Seq, bytes, last, a.Bytes, a.LastPart))

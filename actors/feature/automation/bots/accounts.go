@@ -131,7 +131,8 @@ func listAll(v *entity.View, req *pb.ListAllBotsRequest) (*pb.ListAllBotsRespons
 	resp := &pb.ListAllBotsResponse{}
 	var numbers []uint64
 	for key := range listed.ScanAfter(v, nil, pb.ListedBotKey{User: after}) {
-		if numbers = append(numbers, key.User); len(numbers) == limit {
+		numbers = append(numbers, key.User)
+		if len(numbers) == limit {
 			resp.Cursor = entity.Cursor(key.User)
 			break
 		}

@@ -34,7 +34,8 @@ func setCommands(tx *entity.Tx, req *pb.SetBotCommandsRequest) (*pb.SetBotComman
 	if err := validateCommands(req.Commands); err != nil {
 		return nil, err
 	}
-	bot, key := user.Bots.Edit(tx), commandsKey(tx, req.Scope)
+	bot := user.Bots.Edit(tx)
+	key := commandsKey(tx, req.Scope)
 	if commands.Has(tx, key) {
 		commands.Delete(tx, key)
 		bot.CommandLists--
@@ -112,7 +113,9 @@ func commandScopes(v *entity.View, me *pb.Member, language string) (scopes []*pb
 				&pb.BotCommandScope{Type: t, ConversationId: chat, User: member})
 		}
 	}
-	chat, isDirect, isAdmin := v.Self().ID, conversation.Of(v).Type == pb.Conversation_DIRECT, me.Role >= pb.Role_ADMIN
+	chat := v.Self().ID
+	isDirect := conversation.Of(v).Type == pb.Conversation_DIRECT
+	isAdmin := me.Role >= pb.Role_ADMIN
 	add(!isDirect, pb.BotCommandScope_CHAT_MEMBER, chat, v.Caller().Number)
 	add(isAdmin, pb.BotCommandScope_CHAT_ADMINISTRATORS, chat, 0)
 	add(true, pb.BotCommandScope_CHAT, chat, 0)

@@ -14,13 +14,15 @@ import (
 const maxDisclosedScan = 500
 
 func readBatch(v *entity.View, req *pb.BotReadBatchRequest) (*pb.BotReadBatchResponse, error) {
-	resp, numbers := &pb.BotReadBatchResponse{}, slices.Clone(req.Users)
+	resp := &pb.BotReadBatchResponse{}
+	numbers := slices.Clone(req.Users)
 	for _, answer := range entity.AskAll[*pb.BotChat](v, req.Chats) {
 		if answer.Err != nil && answer.Err.Code != entity.NotFound {
 			return nil, answer.Err
 		}
 		if chat := answer.Reply; chat != nil {
-			resp.Chats, numbers = append(resp.Chats, chat), appendUsers(v, append(numbers, chat.Peer), chat.Messages...)
+			resp.Chats = append(resp.Chats, chat)
+			numbers = appendUsers(v, append(numbers, chat.Peer), chat.Messages...)
 		}
 	}
 	slices.Sort(numbers)
@@ -150,13 +152,15 @@ func disclosed(v *entity.View, req *pb.DisclosedMessagesRequest) (*pb.DisclosedM
 	if err != nil {
 		return nil, err
 	}
-	resp, scanned := &pb.DisclosedMessagesResponse{}, 0
+	resp := &pb.DisclosedMessagesResponse{}
+	scanned := 0
 	own, bot := v.ReadScope(v.Caller()), v.ReadScope(v.Person(req.BotId))
 	for e := range conversation.ScanIntervals(v, own, cmp.Or(before, v.Head().Seq+1)) {
 		if e.By == v.Caller().User && own.Allows(e.Seq) && bot.Allows(e.Seq) {
 			resp.Messages = append(resp.Messages, conversation.Quote(v, e, e.Body.(*pb.MessageSent)))
 		}
-		if scanned++; scanned == maxDisclosedScan || len(resp.Messages) == limit {
+		scanned++
+		if scanned == maxDisclosedScan || len(resp.Messages) == limit {
 			resp.Cursor = entity.Cursor(e.Seq)
 			break
 		}

@@ -65,7 +65,8 @@ func enqueue(tx *entity.Tx, req *pb.EnqueueBotUpdatesRequest) (*pb.EnqueueBotUpd
 		q.LastId++
 		q.Pending++
 		u = u.CloneVT()
-		u.Id, u.At = q.LastId, tx.Now().UnixMilli()
+		u.Id = q.LastId
+		u.At = tx.Now().UnixMilli()
 		updates.Put(tx, pb.BotUpdateKey{Update: u.Id}, u)
 	}
 	if q.Pending == before {

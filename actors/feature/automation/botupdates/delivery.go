@@ -43,7 +43,8 @@ func read(v *entity.View, req *pb.ReadBotUpdatesRequest) (*pb.ReadBotUpdatesResp
 	}
 	examined := 0
 	for _, u := range scan(v, resp.Queue) {
-		if examined++; examined > user.BotQueueWindow || len(resp.Updates) == int(min(req.Limit, user.MaxBotUpdates)) {
+		examined++
+		if examined > user.BotQueueWindow || len(resp.Updates) == int(min(req.Limit, user.MaxBotUpdates)) {
 			break
 		}
 		if skip[user.BotUpdateChat(u)] {

@@ -14,7 +14,8 @@ func setWebhook(tx *entity.Tx, req *pb.SetBotWebhookRequest) (*pb.SetBotWebhookR
 	setAllowed(q, req.Allowed)
 	if req.DropPending {
 		updates.DeleteAll(tx, nil)
-		q.Pending, q.RemovedThrough = 0, q.LastId
+		q.Pending = 0
+		q.RemovedThrough = q.LastId
 	}
 	// Many bots set the same webhook whenever they start, which must not interrupt deliveries.
 	if old, _ := webhooks.Get(tx); req.DropPending || !sameSettings(old, req.Webhook) {
@@ -43,7 +44,8 @@ func replaceWebhook(tx *entity.Tx, webhook *pb.BotWebhook) {
 func recordFailure(tx *entity.Tx, req *pb.RecordBotWebhookFailureRequest) (*pb.RecordBotWebhookFailureResponse, error) {
 	if webhooks.Has(tx) {
 		webhook := webhooks.Edit(tx)
-		webhook.LastErrorAt, webhook.LastError = tx.Now().UnixMilli(), req.Reason
+		webhook.LastErrorAt = tx.Now().UnixMilli()
+		webhook.LastError = req.Reason
 		webhooks.Put(tx, webhook)
 	}
 	return &pb.RecordBotWebhookFailureResponse{}, nil

@@ -24,7 +24,8 @@ func recordUse(tx *entity.Tx, req *pb.RecordInlineUseRequest) (*pb.RecordInlineU
 	key := pb.AllowedInlineBotKey{Bot: req.Bot}
 	if setting, _ := user.FrequentSettings.Get(tx); !setting.GetOff() && allowed.Has(tx, key) {
 		row := allowed.Edit(tx, key)
-		row.UsageRating, row.RatedAt = currentRating(tx, row)+1, tx.Now().UnixMilli()
+		row.UsageRating = currentRating(tx, row) + 1
+		row.RatedAt = tx.Now().UnixMilli()
 		allowed.Put(tx, key, row)
 	}
 	return &pb.RecordInlineUseResponse{}, nil
@@ -40,7 +41,8 @@ func frequentIDs(v *entity.View, bots []*pb.BotInfo) (ids []string) {
 	for _, bot := range bots {
 		row, _ := allowed.Get(v, keyOf(v, bot.BotId))
 		if rating := currentRating(v, row); rating > 0 && bot.Settings.GetInline() {
-			ids, ratings[bot.BotId] = append(ids, bot.BotId), rating
+			ids = append(ids, bot.BotId)
+			ratings[bot.BotId] = rating
 		}
 	}
 	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(ratings[b], ratings[a]) })

@@ -104,7 +104,8 @@ func answer(tx *entity.Tx, req *pb.AnswerInlineQueryRequest) (*pb.AnswerInlineQu
 }
 
 func sign(v *entity.View, req *pb.SignInlineMessageRequest) (*pb.InlineMessage, error) {
-	content, via := req.Message.GetContent(), req.Message.GetVia()
+	content := req.Message.GetContent()
+	via := req.Message.GetVia()
 	if err := requireConsent(v, via.GetBotId()); err != nil {
 		return nil, err
 	}

@@ -50,7 +50,8 @@ func original(v *entity.View, req *pb.OriginalRequest) (*pb.OriginalResponse, er
 	if err := egress.Check(v.Event(req.Seq), message); err != nil {
 		return nil, err
 	}
-	voice, video := message.Content.GetVoice(), message.Content.GetVideo()
+	voice := message.Content.GetVoice()
+	video := message.Content.GetVideo()
 	return &pb.OriginalResponse{
 		Text:       egress.RedactedText(conversation.MaskSpoilers(message.Content)),
 		Recording:  cmp.Or(voice.GetMedia(), video.GetMedia()).GetRef(),
@@ -78,12 +79,15 @@ func requireConsent(v entity.Viewer, voice bool) error {
 // spend charges or refunds the quota. The quota row survives a withdrawal of consent, so that withdrawing
 // cannot reset it.
 func spend(tx *entity.Tx, req *pb.SpendTranslationRequest) (*pb.SpendTranslationResponse, error) {
-	key, most := pb.TranslationQuotaKey{}, user.Limit(tx, charsPerDay)
+	key := pb.TranslationQuotaKey{}
+	most := user.Limit(tx, charsPerDay)
 	if req.Voice {
-		key.Kind, most = 1, secondsPerDay.Of(tx)
+		key.Kind = 1
+		most = secondsPerDay.Of(tx)
 	}
 	row, counts := quotas.Get(tx, key)
-	quota, amount := user.DailyQuota(most), int(req.Amount)
+	quota := user.DailyQuota(most)
+	amount := int(req.Amount)
 	if req.Back {
 		if counts {
 			quotas.Put(tx, key, &pb.TranslationQuota{Until: max(quota.UseMany(tx.Now(), row.Until, -amount), tx.Now().UnixMilli())})

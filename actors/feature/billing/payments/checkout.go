@@ -26,7 +26,8 @@ func lastOrder(v entity.Viewer, conversationID, seq uint64) (last *pb.StoredOrde
 		if o.ConversationId != conversationID || o.Seq != seq || o.Order.Failure != pb.Order_FAILURE_UNSPECIFIED {
 			continue
 		}
-		if last = o.CloneVT(); o.Order.State != pb.Order_PAID {
+		last = o.CloneVT()
+		if o.Order.State != pb.Order_PAID {
 			break // At most one order is unfinished.
 		}
 	}
@@ -40,7 +41,8 @@ func begin(tx *entity.Tx, req *pb.BeginPaymentRequest) (*pb.BeginPaymentResponse
 	}
 	info, err := acceptOrderInfo(invoice, req.OrderInfo)
 	if tx.Mutant("card-number-accepted") {
-		info, err = req.OrderInfo, nil
+		info = req.OrderInfo
+		err = nil
 	}
 	if err != nil {
 		return nil, err
@@ -99,7 +101,8 @@ func prepareCheckout(v *entity.View, req *pb.PrepareCheckoutRequest) (*pb.Prepar
 		WebhookPath: webhookPath(v.Person(o.BotId).Ref()),
 	}
 	if o.Details.Save {
-		resp.CustomerId, resp.MayCreateCustomer = customerFor(v, o), customers.Count(v, nil) < maxCustomers
+		resp.CustomerId = customerFor(v, o)
+		resp.MayCreateCustomer = customers.Count(v, nil) < maxCustomers
 	}
 	if o.Details.SendEmailToProvider {
 		resp.Email = o.Details.OrderInfo.GetEmail()

@@ -46,7 +46,8 @@ func prepareInvoice(v *entity.View, req *pb.PrepareInvoiceRequest) (*pb.Invoice,
 		return nil, entity.ErrFieldTooLarge.With("payload", maxPayloadBytes)
 	}
 	invoice := req.Invoice.CloneVT()
-	invoice.BotId, invoice.Test = v.Caller().User, isTest(account)
+	invoice.BotId = v.Caller().User
+	invoice.Test = isTest(account)
 	invoice.NeedShippingAddress = invoice.NeedShippingAddress || invoice.Flexible
 	invoice.SealedPayload = entity.Seal(v, payloadPurpose(invoice.BotId), []byte(req.Payload))
 	return invoice, nil

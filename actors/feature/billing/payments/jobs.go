@@ -42,16 +42,24 @@ func refresh(tx *entity.Tx, req *pb.RefreshOrderRequest) (*pb.RefreshOrderRespon
 }
 
 func job(v *entity.View, req *pb.PaymentJobRequest) (*pb.PaymentJob, error) {
-	j, event := &pb.PaymentJob{}, v.Event(req.Seq)
+	j := &pb.PaymentJob{}
+	event := v.Event(req.Seq)
 	if event == nil {
 		return j, nil
 	}
 	j.Subject = event.Body.(*pb.PaymentJobDue)
 	var sealed []byte
 	if o := loadOrder(v, j.Subject.OrderId); actionFor(o) != pb.PaymentJob_NONE {
-		j.Action, j.ObjectId, j.UserId, j.BotId, sealed = actionFor(o), o.Details.CheckoutId, o.UserId, o.BotId, o.Details.SealedAccount
+		j.Action = actionFor(o)
+		j.ObjectId = o.Details.CheckoutId
+		j.UserId = o.UserId
+		j.BotId = o.BotId
+		sealed = o.Details.SealedAccount
 	} else if c, _ := customers.Get(v, pb.PaymentCustomerKey{Number: j.Subject.Customer}); c.GetStatus() == pb.PaymentCustomer_DELETING {
-		j.Action, j.ObjectId, j.BotId, sealed = pb.PaymentJob_DELETE_CUSTOMER, c.CustomerId, c.BotId, c.SealedAccount
+		j.Action = pb.PaymentJob_DELETE_CUSTOMER
+		j.ObjectId = c.CustomerId
+		j.BotId = c.BotId
+		sealed = c.SealedAccount
 	} else {
 		return j, nil
 	}

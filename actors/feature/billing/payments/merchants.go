@@ -56,7 +56,8 @@ func getProvider(v *entity.View, _ *pb.GetPaymentProviderRequest) (*pb.PaymentPr
 func providerInfo(v entity.Viewer) *pb.PaymentProviderInfo {
 	info := &pb.PaymentProviderInfo{Enabled: Enabled(v), Connected: merchants.Has(v), WebhookPath: webhookPath(v.Self())}
 	if account, err := requireMerchant(v); err == nil {
-		info.Token, info.Test = providerToken(v, account), isTest(account)
+		info.Token = providerToken(v, account)
+		info.Test = isTest(account)
 	}
 	return info
 }

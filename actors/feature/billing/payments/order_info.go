@@ -99,7 +99,8 @@ func hasCardNumber(text string) bool {
 		for first := range groups {
 			digits := ""
 			for _, group := range groups[first:] {
-				if digits += group; isCardNumber(digits) {
+				digits += group
+				if isCardNumber(digits) {
 					return true
 				}
 			}
@@ -116,7 +117,8 @@ func isCardNumber(digits string) bool {
 	sum, factor := 0, 1
 	for _, digit := range slices.Backward([]byte(digits)) {
 		n := int(digit-'0') * factor
-		sum, factor = sum+n/10+n%10, 3-factor
+		sum = sum + n/10 + n%10
+		factor = 3 - factor
 	}
 	return sum%10 == 0
 }

@@ -81,7 +81,8 @@ func dropJobs(tx *entity.Tx) {
 
 // enter stores an order in a new state, and starts the work of that state.
 func enter(tx *entity.Tx, o *pb.StoredOrder, state pb.Order_State) {
-	o.Order.State, o.ChangedAt = state, tx.Now().UnixMilli()
+	o.Order.State = state
+	o.ChangedAt = tx.Now().UnixMilli()
 	if o.UserId == "" && state != pb.Order_CANCELING {
 		deleteOrder(tx, o.Order.OrderId)
 		return
@@ -107,7 +108,8 @@ func enter(tx *entity.Tx, o *pb.StoredOrder, state pb.Order_State) {
 
 // cancel ends an order without charging the buyer.
 func cancel(tx *entity.Tx, o *pb.StoredOrder, reason pb.Order_Failure) {
-	o.Order.Failure, o.Details.OrderInfo = reason, nil
+	o.Order.Failure = reason
+	o.Details.OrderInfo = nil
 	if o.Details.CheckoutId == "" {
 		enter(tx, o, pb.Order_FAILED)
 	} else {
@@ -116,7 +118,9 @@ func cancel(tx *entity.Tx, o *pb.StoredOrder, reason pb.Order_Failure) {
 }
 
 func clearDetails(o *pb.StoredOrder) {
-	o.Details, o.Order.ShippingOptions, o.Order.ShippingOptionId = nil, nil, ""
+	o.Details = nil
+	o.Order.ShippingOptions = nil
+	o.Order.ShippingOptionId = ""
 }
 
 func scheduleCheck(tx *entity.Tx, o *pb.StoredOrder) {

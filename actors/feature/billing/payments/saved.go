@@ -58,7 +58,8 @@ func saveCustomer(tx *entity.Tx, o *pb.StoredOrder, id string) {
 	}
 	key := pb.PaymentCustomerKey{Number: 1}
 	for k, c := range customers.Scan(tx, nil) {
-		if key = k; c.CustomerId == id {
+		key = k
+		if c.CustomerId == id {
 			break
 		}
 		key.Number++
@@ -124,9 +125,11 @@ func beforeForgetOwner(tx *entity.Tx, req *pb.ForgetOwnerRequest) error {
 
 // setCustomerStatus starts or ends the deletion of a customer.
 func setCustomerStatus(tx *entity.Tx, key pb.PaymentCustomerKey, c *pb.PaymentCustomer, status pb.PaymentCustomer_Status) {
-	c.Status, c.ChangedAt = status, tx.Now().UnixMilli()
+	c.Status = status
+	c.ChangedAt = tx.Now().UnixMilli()
 	if status != pb.PaymentCustomer_DELETING {
-		c.CustomerId, c.SealedAccount = "", nil
+		c.CustomerId = ""
+		c.SealedAccount = nil
 	}
 	customers.Put(tx, key, c)
 	continueDeletion(tx, key)
@@ -140,7 +143,8 @@ func checkCustomer(tx *entity.Tx, req *pb.CheckCustomerRequest) (*pb.CheckCustom
 // continueDeletion repeats the request to the provider, or deletes the row once its result has expired.
 func continueDeletion(tx *entity.Tx, key pb.PaymentCustomerKey) {
 	c, ok := customers.Get(tx, key)
-	timer, check := entity.Key(nil).U64(key.Number), &pb.CheckCustomerRequest{Customer: key.Number}
+	timer := entity.Key(nil).U64(key.Number)
+	check := &pb.CheckCustomerRequest{Customer: key.Number}
 	switch elapsed := age(tx, c.GetChangedAt()); {
 	case !ok || c.Status == pb.PaymentCustomer_SAVED:
 	case c.Status == pb.PaymentCustomer_DELETING && elapsed < providerTimeout:

@@ -62,9 +62,11 @@ func validateShipping(options []*pb.ShippingOption, base int64) error {
 	if len(options) == 0 {
 		return entity.ErrFieldRequired.With("shipping_options")
 	}
-	seen, size := map[string]bool{}, 0
+	seen := map[string]bool{}
+	size := 0
 	for _, o := range options {
-		if size += o.SizeVT(); size > maxShippingBytes {
+		size += o.SizeVT()
+		if size > maxShippingBytes {
 			return entity.ErrFieldTooLarge.With("shipping_options", maxShippingBytes)
 		}
 		if seen[o.Id] {

@@ -71,7 +71,9 @@ func matchNumber(v *entity.View, req *pb.MatchAudienceNumberRequest) (*pb.MatchA
 func joinAudience(tx *entity.Tx, req *pb.JoinAudienceRequest) (*pb.JoinAudienceResponse, error) {
 	key := pb.UserCampaignKey{Campaign: req.CampaignId}
 	own := userCampaigns.Edit(tx, key)
-	own.InAudience, own.Advertiser, own.Until = true, req.Advertiser, req.Until
+	own.InAudience = true
+	own.Advertiser = req.Advertiser
+	own.Until = req.Until
 	userCampaigns.Put(tx, key, own)
 	return &pb.JoinAudienceResponse{}, nil
 }

@@ -52,7 +52,8 @@ func selectMessage(v *entity.View, req *pb.SelectSponsoredRequest) (*pb.GetSpons
 			continue
 		}
 		if own, _ := userCampaigns.Get(v, pb.UserCampaignKey{Campaign: item.Id}); !own.GetHidden() {
-			candidates, byID[item.Id] = append(candidates, rulesOf(item)), item.Campaign
+			candidates = append(candidates, rulesOf(item))
+			byID[item.Id] = item.Campaign
 		}
 	}
 	where := adselect.Channel{Topic: adselect.Topic(channel.Topic), Language: channel.Language}
@@ -100,7 +101,8 @@ func subscribedTopics(v *entity.View) []adselect.Topic {
 		if !dialog.Left && dialog.Peer == "" {
 			ids = append(ids, key.Conversation)
 		}
-		if scanned++; scanned == maxDialogsScanned || len(ids) == maxChannelsAsked {
+		scanned++
+		if scanned == maxDialogsScanned || len(ids) == maxChannelsAsked {
 			break
 		}
 	}
@@ -131,7 +133,9 @@ func hide(tx *entity.Tx, req *pb.HideSponsoredRequest) (*pb.HideSponsoredRespons
 	}
 	key := pb.UserCampaignKey{Campaign: req.Message.GetCampaignId()}
 	own := userCampaigns.Edit(tx, key)
-	own.Hidden, own.Advertiser, own.Until = true, req.Message.GetAdvertiser(), req.Message.GetEndsAt()
+	own.Hidden = true
+	own.Advertiser = req.Message.GetAdvertiser()
+	own.Until = req.Message.GetEndsAt()
 	userCampaigns.Put(tx, key, own)
 	return &pb.HideSponsoredResponse{}, nil
 }

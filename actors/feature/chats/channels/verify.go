@@ -13,7 +13,8 @@ import (
 // count must be between 0 and the number of viewers.
 func check(v *entity.View, say func(sentence string)) {
 	report := func(format string, args ...any) { say(fmt.Sprintf(format, args...)) }
-	viewers, head := int64(0), v.Head().Seq
+	viewers := int64(0)
+	head := v.Head().Seq
 	for key, row := range viewed.Scan(v, nil) {
 		viewers++
 		if row.Seq == 0 || row.Seq > head {
@@ -49,7 +50,8 @@ func parentLevel(level map[uint64]int64) map[uint64]int64 {
 func checkSums(changes map[uint64]int64, viewers int64, report func(format string, args ...any)) {
 	sum := int64(0)
 	for _, seq := range slices.Backward(slices.Sorted(maps.Keys(changes))) {
-		if sum += changes[seq]; sum < 0 || sum > viewers {
+		sum += changes[seq]
+		if sum < 0 || sum > viewers {
 			report("event %d has %d views by %d viewers", seq, sum, viewers)
 		}
 	}

@@ -60,7 +60,8 @@ func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
 // move adds one view to every post with a seq in (from, through].
 func move(tx *entity.Tx, from, through uint64) {
 	for level := range uint32(levels) {
-		a, b := from>>(level*levelBits), through>>(level*levelBits)
+		a := from >> (level * levelBits)
+		b := through >> (level * levelBits)
 		if a == b {
 			return // The buckets also match at all higher levels.
 		}
@@ -72,7 +73,8 @@ func move(tx *entity.Tx, from, through uint64) {
 func add(tx *entity.Tx, level uint32, place uint64, by int64) {
 	key := pb.ViewChangeKey{Level: level, Place: place}
 	row := changes.Edit(tx, key)
-	if row.By += by; row.By == 0 {
+	row.By += by
+	if row.By == 0 {
 		changes.Delete(tx, key)
 		return
 	}
@@ -101,7 +103,8 @@ func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
 	}
 	v.PrefetchVisible(scope, v.EventsAt(seqs...), len(seqs))
 	resp := &pb.ViewsResponse{}
-	sum, summed := int64(0), uint64(0)
+	sum := int64(0)
+	summed := uint64(0)
 	for _, seq := range slices.Backward(seqs) {
 		if _, _, err := conversation.MessageWithin(v, seq, scope); err != nil {
 			continue

@@ -82,7 +82,8 @@ func remove(tx *entity.Tx, id uint64, row *pb.Dialog) {
 	if old.GetSettings().GetPinned() != 0 {
 		setPinPosition(tx, id, 0)
 	}
-	row.Left, row.Peer = true, old.GetPeer()
+	row.Left = true
+	row.Peer = old.GetPeer()
 	user.Dialogs.Put(tx, pb.DialogKey{Conversation: id}, row)
 	if known && !old.Left {
 		tx.Emit(&pb.DialogLeft{ConversationId: id})
@@ -112,7 +113,9 @@ func sideChanged(tx *entity.Tx, req *pb.DialogSideChangedRequest) (*pb.DialogSid
 		if fresh || req.Side != pb.Side_CLOSED { // A closed side must not reveal that the peer's ID was reused.
 			row.Peer = cmp.Or(req.Peer, user.ErasedID)
 		}
-		row.Side, row.Turn, row.Silent = req.Side, req.Turn, req.Silent
+		row.Side = req.Side
+		row.Turn = req.Turn
+		row.Silent = req.Silent
 		if opens {
 			row.Came = tx.Emit(&pb.DialogJoined{ConversationId: req.ConversationId, Peer: row.Peer, Side: req.Side})
 			entries.Put(tx, pb.DialogEntryKey{Conversation: req.ConversationId}, &pb.DialogEntry{})
@@ -148,7 +151,11 @@ func syncHidden(tx *entity.Tx, req *pb.SyncHiddenRequest) (*pb.SyncHiddenRespons
 	}
 	if req.DeleteChat && listed { // A muted or hidden chat stays so when it returns.
 		setPinPosition(tx, req.ConversationId, 0)
-		change(tx, req.ConversationId, func(s *pb.DialogSettings) { s.Draft, s.Archived, s.UnreadMark = nil, false, false })
+		change(tx, req.ConversationId, func(s *pb.DialogSettings) {
+			s.Draft = nil
+			s.Archived = false
+			s.UnreadMark = false
+		})
 	}
 	return &pb.SyncHiddenResponse{}, nil
 }

@@ -48,7 +48,8 @@ func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, 
 		all = all[1:]
 	}
 	states := prefetchStates(v, stateRequests(all), limit, req.People)
-	if resp.Dialogs = fill(v, all[:min(len(all), limit)], states, room.bytes); len(resp.Dialogs) < len(all) {
+	resp.Dialogs = fill(v, all[:min(len(all), limit)], states, room.bytes)
+	if len(resp.Dialogs) < len(all) {
 		last := all[len(resp.Dialogs)-1]
 		resp.Cursor = cursor{from.part, last.rank, last.item.At, last.item.ConversationId}.String()
 	}
@@ -72,8 +73,10 @@ func stateRequests(all []listEntry) iter.Seq[*pb.StateRequest] {
 func fill(v *entity.View, all []listEntry, states pageStates, bytes int) (page []*pb.DialogItem) {
 	for _, l := range all {
 		now := states.get(v, &pb.StateRequest{ConversationId: l.item.ConversationId})
-		l.item.State, l.item.Info = now.State, now.Info
-		if bytes -= entity.EncodedSize(l.item); bytes < 0 && len(page) > 0 {
+		l.item.State = now.State
+		l.item.Info = now.Info
+		bytes -= entity.EncodedSize(l.item)
+		if bytes < 0 && len(page) > 0 {
 			break
 		}
 		page = append(page, l.item)
@@ -97,12 +100,14 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 		left--
 		last = key.Conversation
 		if matchesFilter(req, d) || totals != nil && isRequest(d) {
-			rows, reqs = append(rows, d), append(reqs, &pb.DialogSummaryRequest{ConversationId: last, Count: totals != nil})
+			rows = append(rows, d)
+			reqs = append(reqs, &pb.DialogSummaryRequest{ConversationId: last, Count: totals != nil})
 		}
 	}
 	all = make([]listEntry, 0, len(rows))
 	for i, summary := range entity.AskAll[*pb.DialogSummaryResponse](v, reqs) {
-		d, seen := rows[i], summary.Reply
+		d := rows[i]
+		seen := summary.Reply
 		if summary.Err != nil { // The user is not a member, and the dialog has not been updated yet.
 			seen = &pb.DialogSummaryResponse{}
 		}
@@ -159,9 +164,11 @@ func itemOf(id uint64, d *pb.Dialog) *pb.DialogItem {
 
 // count adds the unread messages and mentions of a dialog to the totals.
 func count(t *pb.UnreadTotals, seen *pb.DialogSummaryResponse, s *pb.DialogSettings, now int64) {
-	unread, dialogs := &t.Unread, &t.Dialogs
+	unread := &t.Unread
+	dialogs := &t.Dialogs
 	if s.GetMutedUntil() > now {
-		unread, dialogs = &t.UnreadMuted, &t.DialogsMuted
+		unread = &t.UnreadMuted
+		dialogs = &t.DialogsMuted
 	}
 	*unread += uint64(seen.Unread)
 	if seen.Unread > 0 || s.GetUnreadMark() {

@@ -42,7 +42,8 @@ func peopleIn(v *entity.View, dialogs []*pb.DialogItem, states pageStates) (peop
 		if one.UserID == "" {
 			one = user.CardQuery{UserID: d.GetState().GetLast().GetBy(), Via: d.ConversationId}
 			if state, ok := states[d.ConversationId]; ok {
-				one.Via, one.Acquainted = 0, state.AuthorAcquainted
+				one.Via = 0
+				one.Acquainted = state.AuthorAcquainted
 			}
 		}
 		if !known[one.UserID] {
@@ -55,7 +56,8 @@ func peopleIn(v *entity.View, dialogs []*pb.DialogItem, states pageStates) (peop
 		if card.Reply == nil {
 			continue
 		}
-		if bytes += card.Reply.SizeVT(); bytes > maxPeopleBytes {
+		bytes += card.Reply.SizeVT()
+		if bytes > maxPeopleBytes {
 			break
 		}
 		people = append(people, card.Reply)

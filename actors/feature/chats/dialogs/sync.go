@@ -49,7 +49,8 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	}
 	s.summaries, s.ownSince, s.ownUntil = summaries, s.since.Of(v.Self()), s.until.Of(v.Self())
 	s.states = prefetchStates(v, s.stateRequests, limit, req.People)
-	if s.page(resp, limit); !resp.More {
+	s.page(resp, limit)
+	if !resp.More {
 		s.syncToken = syncToken{since: s.until}
 	}
 	resp.Token = s.seal(v)
@@ -82,7 +83,8 @@ func (s *syncPage) dialogs(yield func(uint64, *pb.Dialog) bool) {
 	left := min(maxScanned, entity.QueryAsks.Of(s)/(summaryAsks+s.pageBudget.asks)-1)
 	s.truncated = false
 	for key, d := range user.Dialogs.ScanAfter(s, nil, pb.DialogKey{Conversation: s.after}) {
-		if s.truncated = left == 0; s.truncated || !yield(key.Conversation, d) {
+		s.truncated = left == 0
+		if s.truncated || !yield(key.Conversation, d) {
 			return
 		}
 		left--
@@ -124,7 +126,8 @@ func (s *syncPage) page(resp *pb.SyncResponse, limit int) {
 			return
 		}
 		if synced := s.dialog(id, d); synced != nil {
-			if bytes += entity.EncodedSize(synced); bytes > s.pageBudget.bytes && len(resp.Dialogs) > 0 {
+			bytes += entity.EncodedSize(synced)
+			if bytes > s.pageBudget.bytes && len(resp.Dialogs) > 0 {
 				resp.More = true
 				return
 			}
@@ -164,7 +167,8 @@ func (s *syncPage) stateRequest(id uint64, d *pb.Dialog) *pb.StateRequest {
 	if d.Revision > s.ownSince { // An entry is never newer than its dialog row.
 		entry, _ = entries.Get(s, pb.DialogEntryKey{Conversation: id})
 	}
-	ref, anew := entity.Conversation(s.Self().Tenant, id), s.since.IsZero() || s.within(entry.GetRevision())
+	ref := entity.Conversation(s.Self().Tenant, id)
+	anew := s.since.IsZero() || s.within(entry.GetRevision())
 	if entry.GetRevision() > s.ownUntil || !anew && !s.within(d.Revision) && !s.changed(ref) {
 		return nil
 	}

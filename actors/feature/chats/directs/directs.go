@@ -65,7 +65,8 @@ func accessKey(v entity.Viewer, id string) pb.DirectAccessKey {
 }
 
 func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, error) {
-	me, other := tx.Caller().User, req.UserId
+	me := tx.Caller().User
+	other := req.UserId
 	if me == other {
 		return nil, errCannotMessageSelf
 	}
@@ -257,7 +258,9 @@ func setBlocked(tx *entity.Tx, req *pb.SetDirectBlockedRequest) (*pb.SetDirectBl
 	if access.Seq >= req.Seq {
 		return &pb.SetDirectBlockedResponse{}, nil // Ignore a stale update.
 	}
-	access.Blocked, access.Seq, access.Side = req.Blocked, req.Seq, req.Side
+	access.Blocked = req.Blocked
+	access.Seq = req.Seq
+	access.Side = req.Side
 	accessRows.Put(tx, key, access)
 	me, here := conversation.Member(tx, tx.Caller().User)
 	asked := conversation.HasPendingRequest(tx, me)

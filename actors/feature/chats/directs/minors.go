@@ -30,7 +30,8 @@ func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsRespo
 			people = append(people, d.Peer)
 		}
 	}
-	if user.Recheck(tx, tx.Self(), people); cursor != "" {
+	user.Recheck(tx, tx.Self(), people)
+	if cursor != "" {
 		tx.Continue(&pb.ReviewDirectsRequest{Cursor: cursor})
 	}
 	return &pb.ReviewDirectsResponse{}, nil

@@ -93,7 +93,8 @@ func move(tx *entity.Tx, req *pb.MoveFolderRequest) (*pb.MoveFolderResponse, err
 	if req.Position == 0 {
 		return nil, entity.ErrFieldRequired.With("position")
 	}
-	folder, to := row.Folders[i], min(req.Position, uint32(len(row.Folders)))-1
+	folder := row.Folders[i]
+	to := min(req.Position, uint32(len(row.Folders))) - 1
 	row.Folders = slices.Insert(slices.Delete(row.Folders, i, i+1), int(to), folder)
 	save(tx, row)
 	return &pb.MoveFolderResponse{}, nil
@@ -172,7 +173,8 @@ func save(tx *entity.Tx, row *pb.ChatFolders) {
 
 // newFolder validates a client's input and returns the folder to store.
 func newFolder(v entity.Viewer, id uint64, name string, rules *pb.FolderRules) (*pb.ChatFolder, error) {
-	switch name = strings.TrimSpace(name); {
+	name = strings.TrimSpace(name)
+	switch {
 	case name == "":
 		return nil, entity.ErrFieldRequired.With("name")
 	case utf8.RuneCountInString(name) > maxNameChars:
@@ -212,7 +214,8 @@ func normalizeRules(v entity.Viewer, rules *pb.FolderRules) (*pb.FolderRules, er
 // currentChats sorts and deduplicates ids. It drops chats that the user has left instead of failing,
 // because a user can be removed from a chat while editing a folder.
 func currentChats(v entity.Viewer, ids []uint64) (current []uint64, err error) {
-	if ids = slices.Compact(slices.Sorted(slices.Values(ids))); len(ids) > maxChats {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	if len(ids) > maxChats {
 		return nil, errTooManyFolderChats.With(maxChats)
 	}
 	for _, id := range ids {

@@ -30,7 +30,8 @@ func activity(v *entity.View, req *pb.GroupActivityRequest) (*pb.GroupActivityRe
 }
 
 func activityItems(v *entity.View, me *pb.Member, req *pb.GroupActivityRequest, limit int) *pb.GroupActivityResponse {
-	resp, head := &pb.GroupActivityResponse{}, v.Head().Seq
+	resp := &pb.GroupActivityResponse{}
+	head := v.Head().Seq
 	for _, in := range slices.Backward(v.ReadScope(v.Caller()).Intervals) {
 		before := min(cmp.Or(req.Before, head+1), cmp.Or(in.Through, head)+1)
 		for key, row := range conversation.Activity.ScanBefore(v, pb.GroupActivityRowKey{Seq: before}) {

@@ -36,15 +36,20 @@ func audited[E entity.Message](tx *entity.Tx, event E) error {
 	act := &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED}
 	switch e := any(event).(type) {
 	case *pb.Pinned:
-		act.What, act.Seq = pb.AdminLogEntry_PINNED, e.Seq
+		act.What = pb.AdminLogEntry_PINNED
+		act.Seq = e.Seq
 	case *pb.Unpinned:
-		act.What, act.Seq = pb.AdminLogEntry_UNPINNED, e.Seq
+		act.What = pb.AdminLogEntry_UNPINNED
+		act.Seq = e.Seq
 	case *pb.ProtectionChanged:
-		act.Name, act.To = "protected", strconv.FormatBool(e.Protected)
+		act.Name = "protected"
+		act.To = strconv.FormatBool(e.Protected)
 	case *pb.ChannelChanged:
-		act.Name, act.To = "signatures", strconv.FormatBool(e.Signatures)
+		act.Name = "signatures"
+		act.To = strconv.FormatBool(e.Signatures)
 	case *pb.AutoDeleteChanged:
-		act.Name, act.To = "auto_delete_seconds", strconv.FormatUint(uint64(e.Seconds), 10)
+		act.Name = "auto_delete_seconds"
+		act.To = strconv.FormatUint(uint64(e.Seconds), 10)
 	}
 	conversation.Audit(tx, act)
 	return nil

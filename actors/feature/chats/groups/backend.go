@@ -46,7 +46,8 @@ func addDirectly(tx *entity.Tx, users []string) (added []string, err error) {
 			return nil, entity.ErrInvalidUserID.With("user_ids")
 		}
 		if _, isMember := conversation.Member(tx, id); !isMember && !slices.Contains(added, id) {
-			added, asks = append(added, id), append(asks, &pb.MayAddRequest{UserId: id, OwnerId: owner})
+			added = append(added, id)
+			asks = append(asks, &pb.MayAddRequest{UserId: id, OwnerId: owner})
 		}
 	}
 	if len(added) == 0 {
@@ -92,13 +93,16 @@ func joined(v *entity.View, req *pb.JoinedGroupsRequest) (*pb.JoinedGroupsRespon
 		return nil, err
 	}
 	var ids []uint64
-	resp, scanned := &pb.JoinedGroupsResponse{}, 0
+	resp := &pb.JoinedGroupsResponse{}
+	scanned := 0
 	for key, dialog := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: last}) {
-		if scanned++; scanned > maxDialogsScanned || len(ids) == limit {
+		scanned++
+		if scanned > maxDialogsScanned || len(ids) == limit {
 			resp.Cursor = entity.Cursor(last)
 			break
 		}
-		if last = key.Conversation; dialog.Peer == "" && !dialog.Left {
+		last = key.Conversation
+		if dialog.Peer == "" && !dialog.Left {
 			ids = append(ids, key.Conversation)
 		}
 	}

@@ -101,7 +101,8 @@ func listBans(v *entity.View, req *pb.BansRequest) (*pb.BansResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp, last := &pb.BansResponse{}, uint64(0)
+	resp := &pb.BansResponse{}
+	last := uint64(0)
 	for key, ban := range conversation.Bans.ScanAfter(v, nil, pb.BanKey{User: after}) {
 		if len(resp.Users) == limit {
 			resp.Cursor = entity.Cursor(last)

@@ -36,7 +36,9 @@ func statusOf(v entity.Viewer, me *pb.Member, user uint64, m *pb.Member) *pb.Mem
 	isModerator := status.Role != pb.Role_ROLE_UNSPECIFIED && rights&conversation.ModeratorRights != 0
 	if seesSanctions(v, me) || m.GetNumber() == me.Number {
 		ban, banned := conversation.Bans.Get(v, pb.BanKey{User: user})
-		status.Restriction, status.Banned, status.BannedUntil = conversation.RestrictionOf(v, m), banned, ban.GetUntil()
+		status.Restriction = conversation.RestrictionOf(v, m)
+		status.Banned = banned
+		status.BannedUntil = ban.GetUntil()
 		rights &^= conversation.Denied(v, m)
 	}
 	if isModerator {
@@ -65,7 +67,8 @@ func pendingRequest(v *entity.View, req *pb.PendingJoinRequestRequest) (*pb.Pend
 	if !isOpen(v, row) {
 		return nil, errJoinRequestNotFound
 	}
-	resp, key := &pb.PendingJoinRequestResponse{}, pb.InviteLinkKey{Id: row.Link}
+	resp := &pb.PendingJoinRequestResponse{}
+	key := pb.InviteLinkKey{Id: row.Link}
 	if link, ok := links.Get(v, key); ok {
 		resp.Link = linkItem(v, key, link, link.By == me.Number)
 	}

@@ -28,7 +28,9 @@ func getMembers(v *entity.View, req *pb.GetGroupMembersRequest) (*pb.GetGroupMem
 	if len(req.UserIds) > maxCardsPerCall {
 		return nil, entity.ErrTooManyItems.With("user_ids", maxCardsPerCall)
 	}
-	resp, moderator, reader := &pb.GetGroupMembersResponse{}, seesSanctions(v, me), conversation.NewReader(v, v.Caller())
+	resp := &pb.GetGroupMembersResponse{}
+	moderator := seesSanctions(v, me)
+	reader := conversation.NewReader(v, v.Caller())
 	if !moderator {
 		entity.Prefetch(v, slices.Values(req.UserIds), maxCardsPerCall, func(id string) {
 			if m, here := conversation.Member(v, id); here && conversation.Attributes.Has(v, pb.MemberAttributesKey{Member: m.Number}) {
@@ -62,7 +64,9 @@ func cardOf(v entity.Viewer, m *pb.Member, whole bool) *pb.GroupMember {
 	card := &pb.GroupMember{UserId: m.UserId, Role: m.Role, JoinedAt: m.JoinedAt, Title: m.Title, Roles: existing(info, m.Roles)}
 	card.ReadsMessages = conversation.BotReadsMessages(v, m)
 	if whole {
-		card.LapsedRoles, card.Restriction, card.How = existing(info, m.LapsedRoles), conversation.RestrictionOf(v, m), m.How
+		card.LapsedRoles = existing(info, m.LapsedRoles)
+		card.Restriction = conversation.RestrictionOf(v, m)
+		card.How = m.How
 	} else {
 		card.Roles = slices.DeleteFunc(card.Roles, func(id uint32) bool { return len(info.Roles[indexOfRole(info, id)].Allows) == 0 })
 	}

@@ -177,7 +177,9 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 		return nil, err
 	}
 	all, err := admitAll(tx, req.UserIds, willing, false)
-	resp.UserIds, resp.Invited, resp.Refused = all.GetUserIds(), all.GetInvited(), all.GetRefused()
+	resp.UserIds = all.GetUserIds()
+	resp.Invited = all.GetInvited()
+	resp.Refused = all.GetRefused()
 	return resp, err
 }
 
@@ -198,13 +200,15 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		Details: conversation.Details(v), MaxMembers: info.MaxMembers,
 	}
 	if v.Caller().IsTenant() {
-		resp.OwnerId, resp.MaxMembers = ownerOf(v), uint32(memberLimit(v))
+		resp.OwnerId = ownerOf(v)
+		resp.MaxMembers = uint32(memberLimit(v))
 	}
 	for _, role := range info.Roles {
 		resp.Roles = append(resp.Roles, role.CloneVT())
 	}
 	rights := conversation.RightsOf(v, me)
-	if resp.Rights = rights.List(); rights.Has(pb.Right_APPROVE) {
+	resp.Rights = rights.List()
+	if rights.Has(pb.Right_APPROVE) {
 		open, _ := countRequests(v, requestsBatch)
 		resp.Requests = uint32(open)
 	}
@@ -226,7 +230,9 @@ func publicPreview(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupRespons
 		resp.Announcement = info.Announcement
 	}
 	if conversation.IsPublic(v) {
-		resp.Username, resp.Signatures, resp.Protected = info.Username, info.Signatures, len(info.ProtectedBy) > 0
+		resp.Username = info.Username
+		resp.Signatures = info.Signatures
+		resp.Protected = len(info.ProtectedBy) > 0
 	}
 	return resp, nil
 }
@@ -255,7 +261,8 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 			return nil, err
 		}
 	}
-	old, info := conversation.Of(tx), conversation.Info.Edit(tx)
+	old := conversation.Of(tx)
+	info := conversation.Info.Edit(tx)
 	apply(info, req)
 	if err := conversation.Validate(tx.Policy(), info); err != nil {
 		return nil, err

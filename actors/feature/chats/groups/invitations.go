@@ -46,7 +46,8 @@ const (
 // chargeInvitations checks the conversation's limit on pending invitations, and charges the new ones to
 // the caller's daily quota.
 func chargeInvitations(tx *entity.Tx, users []string) error {
-	n, most := 0, maxInvitations.Of(tx)
+	n := 0
+	most := maxInvitations.Of(tx)
 	for _, user := range users {
 		if !invitedPeople.Has(tx, invitedKey(tx, user)) {
 			n++
@@ -97,7 +98,8 @@ func sendInvitation(tx *entity.Tx, user string, by *pb.Member) {
 	if row.By != 0 && len(row.Earlier) < maxInviters && !slices.Contains(row.Earlier, row.By) {
 		row.Earlier = append(row.Earlier, row.By)
 	}
-	row.UserId, row.By = user, by.Number
+	row.UserId = user
+	row.By = by.Number
 	invitedPeople.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), tx.Now().Add(invitationWindow.Of(tx)), &pb.InvitationEndsRequest{UserId: user})
 	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.InvitedRequest{ConversationId: tx.Self().ID, UserId: user})
@@ -127,7 +129,8 @@ func isInvited(v entity.Viewer) bool {
 		return false
 	}
 	all := entity.AskAll[*pb.PersonStatusResponse](v, append(each, &pb.PersonStatusRequest{UserId: v.Caller().User}))
-	me, others := all[len(each)], all[:len(each)]
+	me := all[len(each)]
+	others := all[:len(each)]
 	stands := slices.ContainsFunc(others, func(a entity.Answer[*pb.PersonStatusResponse]) bool { return a.Err == nil && !a.Reply.Blocks })
 	return stands && me.Err == nil && (!me.Reply.Minor || hasReceived(v))
 }
@@ -182,7 +185,8 @@ func voidInvitations(tx *entity.Tx, req *pb.VoidInvitationsRequest) (*pb.VoidInv
 			invitedPeople.Put(tx, key, &pb.InvitedPerson{UserId: row.UserId, Declined: row.Declined})
 			tx.Tell(entity.User(tx.Self().Tenant, row.UserId), &pb.UninvitedRequest{ConversationId: tx.Self().ID, Declined: true})
 		}
-		if rows++; rows == reviewBatch {
+		rows++
+		if rows == reviewBatch {
 			tx.Continue(&pb.VoidInvitationsRequest{After: key.User})
 			break
 		}
@@ -202,12 +206,15 @@ func endInvitation(tx *entity.Tx, user string) bool {
 }
 
 func decline(tx *entity.Tx, _ *pb.DeclineInvitationRequest) (*pb.DeclineInvitationResponse, error) {
-	by, key := inviters(tx), invitedKey(tx, tx.Caller().User)
+	by := inviters(tx)
+	key := invitedKey(tx, tx.Caller().User)
 	if len(by) == 0 {
 		return nil, conversation.ErrNotFound
 	}
 	row := invitedPeople.Edit(tx, key)
-	row.By, row.Earlier, row.Declined = 0, nil, append(row.Declined, by...)
+	row.By = 0
+	row.Earlier = nil
+	row.Declined = append(row.Declined, by...)
 	invitedPeople.Put(tx, key, row)
 	tx.Tell(tx.Caller().Ref(), &pb.UninvitedRequest{ConversationId: tx.Self().ID, Declined: true})
 	return &pb.DeclineInvitationResponse{}, nil
@@ -256,7 +263,8 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 func inboxFull(tx *entity.Tx) bool {
 	all, theirs := 0, 0
 	for _, row := range user.Invitations.Scan(tx, nil) {
-		if all++; row.By == tx.Caller().User {
+		all++
+		if row.By == tx.Caller().User {
 			theirs++
 		}
 	}

@@ -113,7 +113,8 @@ func admitAll(tx *entity.Tx, users, willing []string, liftBans bool) (*pb.Invite
 	if err != nil {
 		return nil, err
 	}
-	resp, sees := &pb.InviteResponse{}, conversation.SeesMembers(tx, me)
+	resp := &pb.InviteResponse{}
+	sees := conversation.SeesMembers(tx, me)
 	var fresh, asked []string
 	for i, user := range users {
 		if slices.Contains(users[:i], user) {

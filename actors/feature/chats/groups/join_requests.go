@@ -57,7 +57,8 @@ func isOpen(v entity.Viewer, row *pb.Applicant) bool {
 // most.
 func countRequests(v entity.Viewer, most int) (open, all int) {
 	for _, row := range applicants.Scan(v, nil) {
-		if all++; isOpen(v, row) {
+		all++
+		if isOpen(v, row) {
 			open++
 		}
 		if open == most {
@@ -237,7 +238,8 @@ func endRequests(tx *entity.Tx, req *pb.EndJoinRequestsRequest) (*pb.EndJoinRequ
 	}
 	rows := 0
 	for key, row := range applicants.Scan(tx, nil) {
-		if rows++; rows > reviewBatch {
+		rows++
+		if rows > reviewBatch {
 			tx.Continue(req)
 			break
 		}

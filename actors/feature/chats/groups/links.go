@@ -62,14 +62,18 @@ func createLink(tx *entity.Tx, req *pb.CreateInviteLinkRequest) (*pb.CreateInvit
 }
 
 func requireRoomForLink(tx *entity.Tx, me *pb.Member) error {
-	all, own, most := 0, 0, maxLinks
+	all := 0
+	own := 0
+	most := maxLinks
 	for _, row := range links.Scan(tx, nil) {
-		if all++; row.By == me.Number && !ended(tx, row.Until) {
+		all++
+		if row.By == me.Number && !ended(tx, row.Until) {
 			own++
 		}
 	}
 	if !conversation.Can(tx, me, pb.Right_APPROVE) {
-		if most -= linksKeptFree; own >= maxOwnLinks {
+		most -= linksKeptFree
+		if own >= maxOwnLinks {
 			return errTooManyOwnInviteLinks.With(maxOwnLinks)
 		}
 	}
@@ -140,7 +144,8 @@ func listLinks(v *entity.View, req *pb.ListInviteLinksRequest) (*pb.ListInviteLi
 	if err != nil {
 		return nil, err
 	}
-	resp, rights := &pb.ListInviteLinksResponse{}, conversation.RightsOf(v, me)
+	resp := &pb.ListInviteLinksResponse{}
+	rights := conversation.RightsOf(v, me)
 	for key, row := range links.Scan(v, nil) {
 		if uint64(key.Id) <= after || ended(v, row.Until) || row.By != me.Number && !rights.Has(pb.Right_APPROVE) {
 			continue
@@ -149,7 +154,8 @@ func listLinks(v *entity.View, req *pb.ListInviteLinksRequest) (*pb.ListInviteLi
 			resp.Cursor = entity.Cursor(after)
 			break
 		}
-		after, resp.Links = uint64(key.Id), append(resp.Links, linkItem(v, key, row, rights.Has(pb.Right_INVITE)))
+		after = uint64(key.Id)
+		resp.Links = append(resp.Links, linkItem(v, key, row, rights.Has(pb.Right_INVITE)))
 	}
 	return resp, nil
 }

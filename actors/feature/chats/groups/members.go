@@ -28,7 +28,8 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 	}
 	resp := &pb.GroupMembersResponse{}
 	var ids []string
-	last, moderator := uint64(0), seesSanctions(v, me)
+	last := uint64(0)
+	moderator := seesSanctions(v, me)
 	for user := range listed(v, me, req.Admins, after) {
 		if len(resp.Members) == limit {
 			resp.Cursor = entity.Cursor(last)
@@ -63,7 +64,8 @@ func memberIDs(v *entity.View, req *pb.MemberIdsRequest) (*pb.MemberIdsResponse,
 			break
 		}
 		m, _ := conversation.Members.Get(v, pb.MemberKey{User: user})
-		last, resp.UserIds = user, append(resp.UserIds, m.GetUserId())
+		last = user
+		resp.UserIds = append(resp.UserIds, m.GetUserId())
 	}
 	resp.UserIds = withoutHiddenMinors(v, me, resp.UserIds)
 	return resp, nil

@@ -63,7 +63,8 @@ func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedR
 		if d.Peer == "" {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.ReviewAddedRequest{UserId: account.GetUserId()})
 		}
-		if rows++; rows == limit {
+		rows++
+		if rows == limit {
 			tx.Continue(&pb.ReviewJoinedRequest{Cursor: entity.Cursor(key.Conversation)})
 			break
 		}

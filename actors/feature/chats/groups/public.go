@@ -33,7 +33,8 @@ func setUsername(tx *entity.Tx, req *pb.SetGroupUsernameRequest) (*pb.SetGroupUs
 }
 
 func makePublic(tx *entity.Tx, username string) error {
-	old, info := conversation.Of(tx), conversation.Info.Edit(tx)
+	old := conversation.Of(tx)
+	info := conversation.Info.Edit(tx)
 	if err := requireMayPublish(tx); err != nil {
 		return err
 	}
@@ -53,7 +54,8 @@ func makePublic(tx *entity.Tx, username string) error {
 	if info.JoinRule == pb.JoinRule_INVITED {
 		info.JoinRule = pb.JoinRule_OPEN
 	}
-	info.Username, info.HistoryHidden = username, false
+	info.Username = username
+	info.HistoryHidden = false
 	saveSettings(tx, old, info)
 	return nil
 }
@@ -81,7 +83,8 @@ func requireMayPublish(tx *entity.Tx) error {
 
 // makePrivate also requires an invitation to join, because every visitor knows the conversation's ID.
 func makePrivate(tx *entity.Tx) {
-	old, info := conversation.Of(tx), conversation.Info.Edit(tx)
+	old := conversation.Of(tx)
+	info := conversation.Info.Edit(tx)
 	releaseUsername(tx, info)
 	info.JoinRule = pb.JoinRule_INVITED
 	saveSettings(tx, old, info)

@@ -39,7 +39,8 @@ func createRole(tx *entity.Tx, req *pb.CreateCustomRoleRequest) (*pb.CreateCusto
 	if len(info.Roles) >= maxRoles || role.Id == 0 {
 		return nil, errTooManyRoles.With(maxRoles)
 	}
-	info.LastRole, info.Roles = role.Id, append(info.Roles, role)
+	info.LastRole = role.Id
+	info.Roles = append(info.Roles, role)
 	putRoles(tx, info, pb.AdminLogEntry_ROLE_CREATED, role)
 	return &pb.CreateCustomRoleResponse{RoleId: role.Id}, nil
 }
@@ -122,7 +123,9 @@ func moderates(role *pb.CustomRole) bool {
 func acceptRole(tx *entity.Tx, me *pb.Member, role *pb.CustomRole) error {
 	allows, badAllows := conversation.ValidRights(role.Allows)
 	denies, badDenies := conversation.ValidRights(role.Denies)
-	role.Name, role.Allows, role.Denies = strings.TrimSpace(role.Name), allows.List(), denies.List()
+	role.Name = strings.TrimSpace(role.Name)
+	role.Allows = allows.List()
+	role.Denies = denies.List()
 	namesake := func(r *pb.CustomRole) bool { return r.Id != role.Id && strings.EqualFold(r.Name, role.Name) }
 	switch err := cmp.Or(badAllows, badDenies, validateLine(role.Name, "name", maxRoleNameChars)); {
 	case err != nil:
@@ -174,7 +177,8 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	case len(req.Give)+len(req.Take) > maxRoles:
 		return nil, entity.ErrTooManyItems.With("give + take", maxRoles)
 	}
-	info, now := conversation.Info.Edit(tx), them.CloneVT()
+	info := conversation.Info.Edit(tx)
+	now := them.CloneVT()
 	changed, raised, err := assign(tx, info, me, now, req, resigns)
 	switch {
 	case err != nil:
@@ -192,7 +196,8 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	}
 	conversation.Info.Put(tx, info)
 	conversation.EditMember(tx, them.UserId, func(m *pb.Member) {
-		m.Roles, m.LapsedRoles = existing(info, now.Roles), existing(info, now.LapsedRoles)
+		m.Roles = existing(info, now.Roles)
+		m.LapsedRoles = existing(info, now.LapsedRoles)
 	})
 	conversation.NotifyRightsChanged(tx, them)
 	reviewInviters(tx)
@@ -205,7 +210,8 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.AssignRolesRequest, resigns bool) (changed, raised bool, err error) {
 	for i, id := range slices.Concat(req.Give, req.Take) {
 		role, err := findRole(tx, me, id)
-		give, is := i < len(req.Give), func(other uint32) bool { return other == id }
+		give := i < len(req.Give)
+		is := func(other uint32) bool { return other == id }
 		switch {
 		case err != nil && (role == nil || !resigns):
 			return false, false, err
@@ -215,9 +221,13 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 			continue
 		}
 		act := &pb.AdminLogEntry{What: pb.AdminLogEntry_ROLE_TAKEN, UserId: them.UserId, Name: role.Name}
-		them.Roles, them.LapsedRoles = slices.DeleteFunc(them.Roles, is), slices.DeleteFunc(them.LapsedRoles, is)
-		if changed = true; give {
-			them.Roles, raised, act.What = append(them.Roles, id), raised || len(role.Allows) > 0, pb.AdminLogEntry_ROLE_GIVEN
+		them.Roles = slices.DeleteFunc(them.Roles, is)
+		them.LapsedRoles = slices.DeleteFunc(them.LapsedRoles, is)
+		changed = true
+		if give {
+			them.Roles = append(them.Roles, id)
+			raised = raised || len(role.Allows) > 0
+			act.What = pb.AdminLogEntry_ROLE_GIVEN
 			info.Roles[indexOfRole(info, id)].Given = true
 		} else if resigns && len(role.Denies) > 0 {
 			them.LapsedRoles = append(them.LapsedRoles, id)
@@ -272,7 +282,8 @@ func errOutranked(me, them *pb.Member) error {
 
 // check verifies that role IDs are unique and that every moderator is listed in Conversation.Moderators.
 func check(v *entity.View, report func(sentence string)) {
-	info, last := conversation.Of(v), uint32(0)
+	info := conversation.Of(v)
+	last := uint32(0)
 	for _, role := range info.GetRoles() {
 		if role.Id <= last || role.Id > info.LastRole {
 			report("role IDs are out of order or greater than last_role")

@@ -116,7 +116,8 @@ func successors(tx *entity.Tx) iter.Seq[string] {
 			if _, here := conversation.Member(tx, row.UserId); here && !yield(row.UserId) {
 				return
 			}
-			if looked++; looked == maxSuccessorsScanned {
+			looked++
+			if looked == maxSuccessorsScanned {
 				others, _ := conversation.MembersAfter(tx, 0, maxSuccessorsScanned)
 				slices.Values(others)(yield)
 				return

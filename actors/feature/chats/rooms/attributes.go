@@ -55,9 +55,11 @@ func listAttributes(v *entity.View, req *pb.RoomAttributesRequest) (*pb.RoomAttr
 	if req.Cursor != "" && !validKey(req.Cursor) {
 		return nil, entity.ErrInvalidCursor
 	}
-	resp, weight := &pb.RoomAttributesResponse{}, 0
+	resp := &pb.RoomAttributesResponse{}
+	weight := 0
 	for _, row := range attributes.ScanAfter(v, nil, pb.RoomAttributeKey{Key: req.Cursor}) {
-		if weight += entity.EncodedSize(row); weight > entity.MaxPageBytes {
+		weight += entity.EncodedSize(row)
+		if weight > entity.MaxPageBytes {
 			resp.Cursor = resp.Attributes[len(resp.Attributes)-1].Key // The page is not empty, because one attribute is at most 25 KB.
 			break
 		}

@@ -66,7 +66,8 @@ func spend(tx *entity.Tx, priority pb.SendToRoomRequest_Priority) {
 		tx.Spend(entity.Quota{Key: tx.Caller().Number, Every: time.Minute / time.Duration(speakerRate.Of(tx)), Burst: speakerBurst,
 			Err: errRoomSenderRateLimited})
 	}
-	rate, seconds := roomRate.Of(tx), 2
+	rate := roomRate.Of(tx)
+	seconds := 2
 	switch priority {
 	case pb.SendToRoomRequest_LOW:
 		seconds = 1
@@ -113,7 +114,8 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 		return nil, err
 	}
 	page, count := v.Occupants(after, limit+1)
-	resp, moderates := &pb.RoomPeopleResponse{Count: uint32(count)}, conversation.Can(v, me, pb.Right_RESTRICT)
+	resp := &pb.RoomPeopleResponse{Count: uint32(count)}
+	moderates := conversation.Can(v, me, pb.Right_RESTRICT)
 	if len(page) > limit {
 		page, resp.Cursor = page[:limit], entity.Cursor(page[limit-1].JoinOrder)
 	}
@@ -127,7 +129,8 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 		}
 		item := &pb.RoomStatus{UserId: guest.User}
 		if s := statusOf(v, guest.User); moderates || s.GetKind() >= pb.RoomStatus_ADMIN {
-			item.Kind, item.Until = s.GetKind(), s.GetUntil()
+			item.Kind = s.GetKind()
+			item.Until = s.GetUntil()
 			if moderates {
 				item.Offered = s.GetOffered()
 			}

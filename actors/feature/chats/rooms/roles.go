@@ -69,7 +69,8 @@ func setOwner(tx *entity.Tx, user string, all roster) (former string) {
 		}
 	}
 	room := conversation.Rooms.Edit(tx)
-	former, room.OwnerId = room.OwnerId, user
+	former = room.OwnerId
+	room.OwnerId = user
 	conversation.Rooms.Put(tx, room)
 	put(tx, &pb.RoomStatus{UserId: user, Kind: pb.RoomStatus_OWNER})
 	var admins []string
@@ -101,7 +102,8 @@ func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 func tellOwnRooms(tx *entity.Tx, req *pb.ApplyRoomBlockRequest) {
 	left := maxRoomsPerBlock
 	for key := range ownRooms.Scan(tx, nil) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			break
 		}
 		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), req)

@@ -93,7 +93,8 @@ func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
 	resp := &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Status: mine.GetKind(), Until: mine.GetUntil(), Offered: mine.GetOffered()}
 	if v.Caller().IsTenant() {
 		room, _ := conversation.Rooms.Get(v)
-		resp.OwnerId, resp.CreatedAt = room.OwnerId, conversation.Of(v).CreatedAt
+		resp.OwnerId = room.OwnerId
+		resp.CreatedAt = conversation.Of(v).CreatedAt
 	}
 	return resp, nil
 }
@@ -120,8 +121,11 @@ func change(tx *entity.Tx, req *pb.ChangeRoomRequest) (*pb.ChangeRoomResponse, e
 	if _, err := require(tx, pb.Right_CHANGE_SETTINGS); err != nil {
 		return nil, err
 	}
-	old, info, room := infoOf(tx), conversation.Info.Edit(tx), conversation.Rooms.Edit(tx)
-	info.Name, info.Announcement = *cmp.Or(req.Name, &info.Name), *cmp.Or(req.Announcement, &info.Announcement)
+	old := infoOf(tx)
+	info := conversation.Info.Edit(tx)
+	room := conversation.Rooms.Edit(tx)
+	info.Name = *cmp.Or(req.Name, &info.Name)
+	info.Announcement = *cmp.Or(req.Announcement, &info.Announcement)
 	room.Seats = *cmp.Or(req.Seats, &room.Seats)
 	info.Permissions.Send = pb.Role_MEMBER
 	if *cmp.Or(req.MutedAll, &old.MutedAll) {
@@ -171,21 +175,25 @@ func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) 
 	if err != nil {
 		return nil, err
 	}
-	resp, looked, weight := &pb.OwnRoomsResponse{}, 0, 0
+	resp := &pb.OwnRoomsResponse{}
+	looked := 0
+	weight := 0
 	room := func(key pb.OwnRoomKey) *pb.GetRoomResponse {
 		return entity.AskOptional[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: key.Conversation})
 	}
 	rows := ownRooms.ScanAfter(v, nil, pb.OwnRoomKey{Conversation: after})
 	entity.Prefetch2(v, rows, limit, func(key pb.OwnRoomKey, _ *pb.OwnRoom) { room(key) })
 	for key := range rows {
-		if looked++; looked > limit || weight > entity.MaxPageBytes {
+		looked++
+		if looked > limit || weight > entity.MaxPageBytes {
 			resp.Cursor = entity.Cursor(after)
 			break
 		}
 		after = key.Conversation
 		// Confirm the role with the room, because a tell that removes it may be in flight.
 		if said := room(key); said.GetStatus() >= pb.RoomStatus_ADMIN {
-			resp.Rooms, weight = append(resp.Rooms, said), weight+entity.EncodedSize(said)
+			resp.Rooms = append(resp.Rooms, said)
+			weight = weight + entity.EncodedSize(said)
 		}
 	}
 	return resp, nil

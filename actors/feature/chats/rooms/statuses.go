@@ -219,7 +219,8 @@ func rosterOf(v entity.Viewer) (all roster) {
 // put stores a status and notifies the user, whose sessions then recheck their access.
 func put(tx *entity.Tx, s *pb.RoomStatus) {
 	key := keyOf(tx, s.UserId)
-	if s.Since = cmp.Or(s.Since, tx.Now().UnixMilli()); s.Kind == 0 && s.Offered == 0 {
+	s.Since = cmp.Or(s.Since, tx.Now().UnixMilli())
+	if s.Kind == 0 && s.Offered == 0 {
 		conversation.RoomStatuses.Delete(tx, key)
 	} else {
 		conversation.RoomStatuses.Put(tx, key, s)

@@ -18,7 +18,8 @@ var Feature = entity.Feature{Name: "saved", Parts: []entity.Part{
 const name = "Saved Messages"
 
 func open(tx *entity.Tx, _ *pb.OpenSavedMessagesRequest) (*pb.OpenSavedMessagesResponse, error) {
-	me, info := tx.Caller().User, conversation.Info.Edit(tx)
+	me := tx.Caller().User
+	info := conversation.Info.Edit(tx)
 	resp := &pb.OpenSavedMessagesResponse{ConversationId: tx.Self().ID}
 	switch _, isMember := conversation.Member(tx, me); {
 	case !conversation.Info.Has(tx):
@@ -30,7 +31,10 @@ func open(tx *entity.Tx, _ *pb.OpenSavedMessagesRequest) (*pb.OpenSavedMessagesR
 		return nil, errSavedMessagesIDCollision
 	}
 	// The chat has no owner, so no one can invite users or change its settings.
-	info.Type, info.Name, info.CreatedAt, info.JoinRule = pb.Conversation_SAVED, name, tx.Now().UnixMilli(), pb.JoinRule_INVITED
+	info.Type = pb.Conversation_SAVED
+	info.Name = name
+	info.CreatedAt = tx.Now().UnixMilli()
+	info.JoinRule = pb.JoinRule_INVITED
 	info.Permissions = &pb.Permissions{Send: pb.Role_MEMBER, Pin: pb.Role_MEMBER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_OWNER}
 	conversation.Info.Put(tx, info)
 	_, err := conversation.AddMembers(tx, &pb.MemberJoined{UserId: me}, pb.Role_MEMBER, me)

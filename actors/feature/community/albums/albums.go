@@ -155,7 +155,8 @@ func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse,
 		return nil, err
 	}
 	if req.CoverId != nil {
-		if row.CoverId = *req.CoverId; row.CoverId != 0 {
+		row.CoverId = *req.CoverId
+		if row.CoverId != 0 {
 			if _, err := a.item(tx, row.CoverId); err != nil {
 				return nil, err
 			}
@@ -204,7 +205,8 @@ func clearPage(tx *entity.Tx, req *pb.ClearAlbumsRequest) (*pb.ClearAlbumsRespon
 		if albums.Has(tx, pb.AlbumSettingsKey{Seq: key.Seq}) {
 			break // Never delete the items of an album that still exists.
 		}
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			tx.Continue(req)
 			break
 		}

@@ -44,16 +44,19 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	row, resp := a.CloneVT(), &pb.AddToAlbumResponse{}
+	row := a.CloneVT()
+	resp := &pb.AddToAlbumResponse{}
 	var refs []string
 	for _, entry := range added {
 		if slices.Contains(row.Barred, entry.Fingerprint) {
 			return nil, errAlbumFileBanned
 		}
 		row.LastId++
-		entry.By, entry.At = a.reader.Member().Number, tx.Now().UnixMilli()
+		entry.By = a.reader.Member().Number
+		entry.At = tx.Now().UnixMilli()
 		conversation.AlbumEntries.Put(tx, pb.AlbumEntryKey{Seq: req.Seq, Id: row.LastId}, entry)
-		refs, resp.ItemIds = append(refs, files(entry)...), append(resp.ItemIds, row.LastId)
+		refs = append(refs, files(entry)...)
+		resp.ItemIds = append(resp.ItemIds, row.LastId)
 	}
 	albums.Put(tx, pb.AlbumSettingsKey{Seq: req.Seq}, row)
 	conversation.ReserveFiles(tx, refs, false)
@@ -77,7 +80,8 @@ func (a album) mayAdd(v entity.Viewer) error {
 // accept validates the items and returns their rows, including the server's file metadata. It needs only
 // one ask to the uploader's entity.
 func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEntry, error) {
-	added, bare := make([]*pb.AlbumEntry, len(given)), make([]*pb.Album_Item, len(given))
+	added := make([]*pb.AlbumEntry, len(given))
+	bare := make([]*pb.Album_Item, len(given))
 	for i, item := range given {
 		content := conversation.ContentOf(item)
 		added[i], bare[i] = &pb.AlbumEntry{Caption: conversation.PlainText(content)}, minimalItem(item)
@@ -198,7 +202,8 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 	}
 	if entry.Caption != req.Caption {
 		entry = entry.CloneVT()
-		entry.Caption, entry.EditedAt = req.Caption, tx.Now().UnixMilli()
+		entry.Caption = req.Caption
+		entry.EditedAt = tx.Now().UnixMilli()
 		conversation.AlbumEntries.Put(tx, key, entry)
 		tx.EmitAnonymous(&pb.AlbumChanged{Seq: req.Seq})
 	}
@@ -213,7 +218,8 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 		if err != nil {
 			return nil, err
 		}
-		if entry = seen; !a.mayRemove(entry) {
+		entry = seen
+		if !a.mayRemove(entry) {
 			return nil, errAlbumItemRemovalDenied
 		}
 		if !a.isCreator() {
@@ -273,15 +279,20 @@ func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 // event.
 func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsResponse, error) {
 	var refs []string
-	last, looked, removed := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, 0, 0
+	last := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
+	looked := 0
+	removed := 0
 	for key, entry := range conversation.AlbumEntries.ScanAfter(tx, nil, last) {
-		if looked++; looked > maxItems || removed == clearBatch || removed > 0 && key.Seq != last.Seq {
+		looked++
+		if looked > maxItems || removed == clearBatch || removed > 0 && key.Seq != last.Seq {
 			next := &pb.SweepAlbumsRequest{Member: req.Member, Seq: last.Seq, ItemId: last.Id}
 			tx.TellAtAnonymous(entity.Key(nil).U32(req.Member), tx.Soon(), next) // Keyed by member, so repeated bans share one timer.
 			break
 		}
-		if last = key; entry.By == req.Member {
-			refs, removed = append(refs, deleteEntry(tx, key, entry)...), removed+1
+		last = key
+		if entry.By == req.Member {
+			refs = append(refs, deleteEntry(tx, key, entry)...)
+			removed = removed + 1
 		}
 	}
 	if removed > 0 {

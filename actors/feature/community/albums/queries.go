@@ -31,7 +31,8 @@ func list(v *entity.View, req *pb.ListAlbumsRequest) (*pb.ListAlbumsResponse, er
 	if err != nil {
 		return nil, err
 	}
-	resp, reader := &pb.ListAlbumsResponse{}, conversation.NewReader(v, v.Caller())
+	resp := &pb.ListAlbumsResponse{}
+	reader := conversation.NewReader(v, v.Caller())
 	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.CanVisit() || req.About != 0 && !reads(v, reader, req.About) {
 		return resp, nil
 	}
@@ -56,7 +57,9 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListAlbumsRespon
 			return
 		}
 		view, looked := a.view(v)
-		resp.Albums, rows, bytes = append(resp.Albums, view), rows+looked, bytes+entity.EncodedSize(view)
+		resp.Albums = append(resp.Albums, view)
+		rows = rows + looked
+		bytes = bytes + entity.EncodedSize(view)
 	}
 }
 
@@ -104,7 +107,8 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 	if a.About != 0 && reads(v, a.reader, a.About) {
 		view.About = a.About
 	}
-	all, others := a.rows(v), a.SeesOthers()
+	all := a.rows(v)
+	others := a.SeesOthers()
 	var shown []item
 	for _, one := range slices.Backward(all) {
 		if a.showsPendingRemoval(one.AlbumEntry) {
@@ -137,7 +141,8 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 	if err != nil {
 		return nil, err
 	}
-	resp, bytes := &pb.AlbumItemsResponse{}, 0
+	resp := &pb.AlbumItemsResponse{}
+	bytes := 0
 	entries := conversation.AlbumEntries.ScanAfter(v, pb.AlbumEntryBySeq(req.Seq), pb.AlbumEntryKey{Seq: req.Seq, Id: after})
 	for key, entry := range entity.ReadAhead(v, entries, limit, maxItems, func(_ pb.AlbumEntryKey, entry *pb.AlbumEntry) { a.Prefetch(entry) }) {
 		more := a.reader.QueryCount() < maxVisibilityChecks
@@ -149,7 +154,8 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 			break
 		}
 		one := a.show(v, item{key.Id, entry})
-		resp.Items, bytes = append(resp.Items, one), bytes+entity.EncodedSize(one)
+		resp.Items = append(resp.Items, one)
+		bytes = bytes + entity.EncodedSize(one)
 	}
 	return resp, nil
 }

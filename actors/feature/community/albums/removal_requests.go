@@ -57,7 +57,8 @@ func setHidden(tx *entity.Tx, req *pb.SetAlbumItemHiddenRequest) (*pb.SetAlbumIt
 func canHideAnother(v entity.Viewer, album uint64) bool {
 	all, hidden := 0, 0
 	for _, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(album)) {
-		if all++; entry.HiddenBy != 0 {
+		all++
+		if entry.HiddenBy != 0 {
 			hidden++
 		}
 	}

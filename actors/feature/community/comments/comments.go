@@ -123,7 +123,8 @@ func endThread(tx *entity.Tx, post uint64) {
 func endPage(tx *entity.Tx, req *pb.EndThreadsRequest) (*pb.EndThreadsResponse, error) {
 	left := deleteBatch
 	for key := range discussed.ScanRange(tx, pb.DiscussedPostKey{Seq: req.From}, pb.DiscussedPostKey{Seq: req.Through + 1}) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			tx.Continue(&pb.EndThreadsRequest{From: key.Seq, Through: req.Through})
 			break
 		}
@@ -179,7 +180,8 @@ func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResp
 	left := clearBatch
 	for key := range discussed.ScanBefore(tx, pb.DiscussedPostKey{Seq: req.Before}) {
 		tellThread(tx, key.Seq, &pb.ClearCommentsRequest{User: req.User})
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			clearBefore(tx, req.User, key.Seq)
 			break
 		}
@@ -205,14 +207,16 @@ func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	}
 	conversation.RecordComment(tx)
 	thread := threads.Edit(tx)
-	if thread.Total++; thread.Total == 1 {
+	thread.Total++
+	if thread.Total == 1 {
 		info := conversation.Of(tx)
 		tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.ThreadStartedRequest{Seq: info.Post, Commented: true})
 	}
 	widened := uint32(math.MaxUint32) // Comments sent with a server key are visible to any future audience.
 	if !tx.Caller().IsTenant() {
 		above := conversation.ParentPostAccess(tx, tx.Caller().User)
-		thread.Members, widened = above.GetMembers(), above.GetWidened()
+		thread.Members = above.GetMembers()
+		widened = above.GetWidened()
 		notifyConcerned(tx, thread, sent, above)
 	}
 	indexComment(tx, tx.Head().Message, sent.ReplyTo, widened)

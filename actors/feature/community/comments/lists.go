@@ -91,7 +91,10 @@ func unindexComment(tx *entity.Tx, seq uint64) {
 	if !ok || row.Gone {
 		return
 	}
-	updateComment(tx, seq, func(c *pb.Comment) { c.Gone, c.Likes = true, 0 })
+	updateComment(tx, seq, func(c *pb.Comment) {
+		c.Gone = true
+		c.Likes = 0
+	})
 	updateComment(tx, row.Parent, func(c *pb.Comment) { c.Replies-- })
 	thread := threads.Edit(tx)
 	thread.Total--
@@ -131,18 +134,23 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 		return resp, nil
 	}
 	thread, _ := threads.Get(v)
-	if resp.Total = thread.GetTotal(); resp.Total > 0 { // An empty thread's ID would reveal that a user opened the post.
+	resp.Total = thread.GetTotal()
+	if resp.Total > 0 { // An empty thread's ID would reveal that a user opened the post.
 		resp.ThreadId = v.Self().ID
 	}
 	limit := int(min(cmp.Or(req.Limit, defaultPage), maxPage))
-	looked, bytes, last := 0, 0, pb.ListedCommentKey{}
+	looked := 0
+	bytes := 0
+	last := pb.ListedCommentKey{}
 	for key := range entity.ReadAhead(v, keys, limit, scanBatch, prefetchComment(v, scope)) {
-		if looked++; looked > scanBatch || len(resp.Comments) == limit || bytes > entity.MaxPageBytes/2 {
+		looked++
+		if looked > scanBatch || len(resp.Comments) == limit || bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(uint64(last.Rank)) + "-" + entity.Cursor(last.Seq)
 			break
 		}
 		if item := show(v, scope, key.Seq); item.Content != nil || item.Replies > 0 {
-			resp.Comments, bytes = append(resp.Comments, item), bytes+entity.EncodedSize(item)
+			resp.Comments = append(resp.Comments, item)
+			bytes = bytes + entity.EncodedSize(item)
 		}
 		last = key
 	}
@@ -171,7 +179,8 @@ func order(v *entity.View, scope entity.ReadScope, req *pb.ListCommentsRequest) 
 		if badRank != nil || badSeq != nil {
 			return nil, entity.ErrInvalidCursor
 		}
-		last.Rank, last.Seq = uint32(rank), seq
+		last.Rank = uint32(rank)
+		last.Seq = seq
 	}
 	rows := listed.ScanAfter(v, nil, last)
 	if req.Order == pb.ListCommentsRequest_LATEST {
@@ -211,8 +220,12 @@ func show(v *entity.View, scope entity.ReadScope, seq uint64) *pb.CommentItem {
 	if err != nil || sent.Content == nil {
 		return item
 	}
-	item.At, item.By, item.Content, item.EditedAt = event.At, event.By, sent.Content, sent.EditedAt
-	item.Forwarded, item.Generated = sent.Forwarded, sent.Generated
+	item.At = event.At
+	item.By = event.By
+	item.Content = sent.Content
+	item.EditedAt = sent.EditedAt
+	item.Forwarded = sent.Forwarded
+	item.Generated = sent.Generated
 	if sent.ReplyTo != 0 {
 		if answered, words, err := conversation.MessageWithin(v, sent.ReplyTo, scope); err == nil && !words.Revoked {
 			item.Answers = answered.By
@@ -240,14 +253,16 @@ func summary(v *entity.View, req *pb.ThreadSummaryRequest) (*pb.ThreadSummaryRes
 	if resp.Total == 0 {
 		return resp, nil
 	}
-	scope, looked := conversation.ThreadScope(v, req.Access), 0
+	scope := conversation.ThreadScope(v, req.Access)
+	looked := 0
 	latest := listed.ScanBefore(v, pb.ListedCommentKey{List: byPopularity})
 	entity.Prefetch2(v, latest, summaryWindow, prefetchComment(v, scope))
 	for key := range latest {
 		if item := show(v, scope, key.Seq); item.Content != nil {
 			resp.Latest = slices.Insert(resp.Latest, 0, item)
 		}
-		if looked++; looked == summaryWindow || len(resp.Latest) == summaryComments {
+		looked++
+		if looked == summaryWindow || len(resp.Latest) == summaryComments {
 			break
 		}
 	}
@@ -256,14 +271,18 @@ func summary(v *entity.View, req *pb.ThreadSummaryRequest) (*pb.ThreadSummaryRes
 
 // check verifies that the thread's counters and lists match its comments.
 func check(v *entity.View, report func(sentence string)) {
-	total, places, replies := uint32(0), 0, map[uint64]int{}
+	total := uint32(0)
+	places := 0
+	replies := map[uint64]int{}
 	for key, c := range conversation.Comments.Scan(v, nil) {
-		if replies[key.Seq] += int(c.Replies); !c.Gone {
+		replies[key.Seq] += int(c.Replies)
+		if !c.Gone {
 			total++
 			replies[c.Parent]--
 		}
 		for _, entry := range entries(key.Seq, c) {
-			if places++; !listed.Has(v, entry) {
+			places++
+			if !listed.Has(v, entry) {
 				report(fmt.Sprintf("comment %d is missing from a list", key.Seq))
 			}
 		}

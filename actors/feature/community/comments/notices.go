@@ -54,7 +54,9 @@ func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
 // notifyConcerned sends notices about a new comment to the mentioned users, the user being replied to and
 // the post's author. It skips non-members and users who cannot read the comment. It runs on the thread.
 func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, access *pb.PostAccessResponse) {
-	info, me, author := conversation.Of(tx), tx.Caller().User, access.GetAuthor()
+	info := conversation.Of(tx)
+	me := tx.Caller().User
+	author := access.GetAuthor()
 	var all []*pb.NotifyOfPostRequest
 	add := func(id string, why pb.PostNotice_Why) {
 		if id != "" && id != me && !slices.ContainsFunc(all, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == id }) {
@@ -150,7 +152,8 @@ func reviewNoticed(tx *entity.Tx) {
 	looked := 0
 	for _, row := range noticed.ScanBefore(tx, pb.NoticeRecipientsKey{Seq: math.MaxUint64}) {
 		members = slices.Compact(slices.Sorted(slices.Values(append(members, row.Members...))))
-		if looked++; looked == reviewedAmong || len(members) >= maxReviewed {
+		looked++
+		if looked == reviewedAmong || len(members) >= maxReviewed {
 			break
 		}
 	}
@@ -183,7 +186,8 @@ func tellWithdrawn(tx *entity.Tx, gone *pb.RetractNoticesRequest) {
 func withdrawExpired(tx *entity.Tx, from, through uint64) {
 	left := deleteBatch
 	for key := range noticed.ScanRange(tx, pb.NoticeRecipientsKey{Seq: from}, pb.NoticeRecipientsKey{Seq: through + 1}) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			tx.Continue(&pb.RetractNoticesPageRequest{From: key.Seq, Through: through})
 			break
 		}

@@ -24,10 +24,12 @@ const (
 // changed counts a change, stores the thread row and signals subscribers, at most once per signalInterval.
 func changed(tx *entity.Tx, thread *pb.Thread) {
 	if minute := tx.Now().Unix() / 60; minute != thread.Minute {
-		if thread.ChangesBefore = 0; minute == thread.Minute+1 {
+		thread.ChangesBefore = 0
+		if minute == thread.Minute+1 {
 			thread.ChangesBefore = thread.Changes
 		}
-		thread.Minute, thread.Changes = minute, 0
+		thread.Minute = minute
+		thread.Changes = 0
 	}
 	thread.Changes++
 	if conversation.Of(tx).DissolvedAt == 0 {
@@ -46,7 +48,8 @@ func signal(tx *entity.Tx, thread *pb.Thread) {
 		return
 	}
 	changes := uint64(max(thread.Changes, thread.ChangesBefore))
-	thread.AnnouncedAt, thread.Due = tx.Now().UnixMilli(), false
+	thread.AnnouncedAt = tx.Now().UnixMilli()
+	thread.Due = false
 	tx.SignalSubscribers(&pb.Commented{Total: thread.Total, Busy: changes > maxChanges || changes*uint64(thread.Members) > maxAsked})
 }
 

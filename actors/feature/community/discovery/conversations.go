@@ -16,12 +16,19 @@ func listingOf(v entity.Viewer) *listing {
 	case info.GetMembers() == 0 || info.DissolvedAt != 0 || info.Frozen || conversation.IsDelisted(info):
 		return nil
 	case info.Type == pb.Conversation_CHANNEL && (info.JoinRule == pb.JoinRule_OPEN || conversation.IsPublic(v)):
-		l.kind, l.text, l.handle = pb.DiscoveryItem_CHANNEL, info.Announcement, info.Username
+		l.kind = pb.DiscoveryItem_CHANNEL
+		l.text = info.Announcement
+		l.handle = info.Username
 	case conversation.IsPublic(v):
-		l.kind, l.text, l.handle = pb.DiscoveryItem_GROUP, info.Announcement, info.Username
+		l.kind = pb.DiscoveryItem_GROUP
+		l.text = info.Announcement
+		l.handle = info.Username
 	case info.Type == pb.Conversation_TRIBE && isListed(info.Visibility):
 		t, _ := conversation.Tribes.Get(v)
-		l.kind, l.text, l.tags, l.area = pb.DiscoveryItem_TRIBE, t.GetDescription(), t.GetTags(), t.GetHome()
+		l.kind = pb.DiscoveryItem_TRIBE
+		l.text = t.GetDescription()
+		l.tags = t.GetTags()
+		l.area = t.GetHome()
 	default:
 		return nil
 	}
@@ -61,9 +68,12 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.DiscoveryItem, err
 		return showMeetup(v, req.Seq, l)
 	}
 	found := l.shown()
-	found.ConversationId, found.Members, found.JoinRule = v.Self().ID, l.members, conversation.Of(v).JoinRule
+	found.ConversationId = v.Self().ID
+	found.Members = l.members
+	found.JoinRule = conversation.Of(v).JoinRule
 	_, found.Joined = conversation.Member(v, v.Caller().User)
-	found.Cover, found.Photo = conversation.CoverFor(v), conversation.Of(v).Photo
+	found.Cover = conversation.CoverFor(v)
+	found.Photo = conversation.Of(v).Photo
 	return found, nil
 }
 

@@ -103,7 +103,8 @@ func updateDirectory(tx *entity.Tx, req *pb.UpdateDirectoryRequest) (*pb.UpdateD
 func isFull(tx *entity.Tx, holder uint64) bool {
 	left := maxListed.Of(tx)
 	for range keyed.Scan(tx, pb.KeyedEntryByHash(holder)) {
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			return true
 		}
 	}
@@ -116,16 +117,20 @@ func scanDirectory(v *entity.View, req *pb.ScanDirectoryRequest) (*pb.ScanDirect
 		if len(all.Keys) == 0 {
 			continue
 		}
-		first, left, wanted := all.Keys[0], maxScanned, req.Limit
+		first := all.Keys[0]
+		left := maxScanned
+		wanted := req.Limit
 		if req.ByTime {
 			first = timed(first)
 		}
 		for key, row := range keyed.ScanAfter(v, pb.KeyedEntryByHash(first), pb.KeyedEntryKey{Hash: first, Place: req.After}) {
 			entry, _ := entries.Get(v, entryAt(cmp.Or(row.Entry, key.Place)))
 			if !slices.ContainsFunc(all.Keys, func(hash uint64) bool { return !slices.Contains(entry.GetKeys(), hash) }) {
-				resp.Hits, wanted = append(resp.Hits, &pb.DirectoryHit{Place: key.Place, What: entry.What}), wanted-1
+				resp.Hits = append(resp.Hits, &pb.DirectoryHit{Place: key.Place, What: entry.What})
+				wanted = wanted - 1
 			}
-			if left--; left == 0 || wanted == 0 {
+			left--
+			if left == 0 || wanted == 0 {
 				resp.Through = min(key.Place, cmp.Or(resp.Through, math.MaxUint64))
 				break
 			}
@@ -139,7 +144,8 @@ func check(v *entity.View, report func(sentence string)) {
 	rows := 0
 	for key, entry := range entries.Scan(v, nil) {
 		for _, row := range listsOf(key, entry) {
-			if rows++; !keyed.Has(v, row) {
+			rows++
+			if !keyed.Has(v, row) {
 				report(fmt.Sprintf("directory entry %d is missing an index row", key.Entry))
 			}
 		}

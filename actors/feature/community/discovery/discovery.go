@@ -142,7 +142,8 @@ func collect(v *entity.View, req *pb.CollectDiscoveredRequest) (*pb.DiscoverResp
 
 func pageOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint64) *pb.DiscoverResponse {
 	hits, through := hitsOf(v, s, kinds, after, readBatch)
-	resp, limit := &pb.DiscoverResponse{}, int(min(cmp.Or(s.GetLimit(), maxFound), maxFound))
+	resp := &pb.DiscoverResponse{}
+	limit := int(min(cmp.Or(s.GetLimit(), maxFound), maxFound))
 	entity.Prefetch(v, slices.Values(hits), readBatch, func(hit *pb.DirectoryHit) { read(v, hit.What, s.DiscoverRequest) })
 	for _, hit := range hits {
 		found := read(v, hit.What, s.DiscoverRequest)
@@ -153,7 +154,8 @@ func pageOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint6
 			through = after
 			break
 		}
-		resp.Found, after = append(resp.Found, found), hit.Place
+		resp.Found = append(resp.Found, found)
+		after = hit.Place
 	}
 	if through != 0 {
 		resp.Cursor = entity.Cursor(through)
@@ -168,18 +170,21 @@ func hitsOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint6
 	for _, kind := range kinds {
 		each = append(each, &pb.DirectoryKeys{Keys: s.keys(v, kind)})
 	}
-	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.DiscoveryItem_MEETUP
+	end := uint64(math.MaxUint64)
+	byTime := s.GetKind() == pb.DiscoveryItem_MEETUP
 	scans := make([]*pb.ScanDirectoryRequest, directoryShards)
 	for shard := range uint32(directoryShards) {
 		scans[shard] = &pb.ScanDirectoryRequest{Shard: shardName(shard + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime}
 	}
 	for _, answer := range entity.AskAll[*pb.ScanDirectoryResponse](v, scans) {
 		said := answer.Reply // nil for a damaged shard, which is skipped
-		hits, end = append(hits, said.GetHits()...), min(end, cmp.Or(said.GetThrough(), end))
+		hits = append(hits, said.GetHits()...)
+		end = min(end, cmp.Or(said.GetThrough(), end))
 	}
 	slices.SortFunc(hits, func(a, b *pb.DirectoryHit) int { return cmp.Compare(a.Place, b.Place) })
 	hits = slices.CompactFunc(hits, func(a, b *pb.DirectoryHit) bool { return a.Place == b.Place }) // An entry appears twice while it moves between shards.
-	if hits = slices.DeleteFunc(hits, func(hit *pb.DirectoryHit) bool { return hit.Place > end }); len(hits) > limit {
+	hits = slices.DeleteFunc(hits, func(hit *pb.DirectoryHit) bool { return hit.Place > end })
+	if len(hits) > limit {
 		return hits[:limit], hits[limit-1].Place
 	}
 	if end == math.MaxUint64 {

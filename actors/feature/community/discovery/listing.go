@@ -52,13 +52,16 @@ func (l *listing) keys(v entity.Viewer) *pb.DirectoryKeys {
 	if l == nil || !enabled.Of(v) {
 		return &pb.DirectoryKeys{}
 	}
-	all, seen, most := []uint64{}, map[string]bool{}, maxKeys
+	all := []uint64{}
+	seen := map[string]bool{}
+	most := maxKeys
 	if l.minute != 0 {
 		most = maxTimedKeys
 	}
 	add := func(sort, text string) {
 		if len(all) < most && !seen[sort+text] {
-			all, seen[sort+text] = append(all, keyOf(v, l.kind, sort, text)), true
+			all = append(all, keyOf(v, l.kind, sort, text))
+			seen[sort+text] = true
 		}
 	}
 	add("holder", l.holder)
@@ -208,7 +211,9 @@ var indexed = entity.TableBy[pb.DirectoryListingKey]()
 // publishListing notifies the directory if the listing of an item in this entity has changed. A nil l
 // removes the listing.
 func publishListing(tx *entity.Tx, what *pb.DirectoryRef, l *listing) {
-	key, keys, row := pb.DirectoryListingKey{Post: what.Seq}, l.keys(tx), &pb.DirectoryListing{}
+	key := pb.DirectoryListingKey{Post: what.Seq}
+	keys := l.keys(tx)
+	row := &pb.DirectoryListing{}
 	if len(keys.Keys) > 0 {
 		row = &pb.DirectoryListing{Shard: keys.Shard, Rank: keys.Rank, Digest: keyOf(tx, 0, "digest", fmt.Sprint(keys.Keys, keys.Minute))}
 	}

@@ -26,7 +26,8 @@ func meetupListing(v entity.Viewer, seq uint64) *listing {
 		return nil
 	}
 	settings, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
-	tribe, post := listingOf(v), v.Event(seq)
+	tribe := listingOf(v)
+	post := v.Event(seq)
 	if tribe == nil || settings.GetKind() != pb.Readers_PUBLIC || post.By == "" {
 		return nil
 	}
@@ -94,13 +95,16 @@ func onMessagesExpired(tx *entity.Tx, e *pb.MessagesExpired) error {
 // meetupsAfter returns the seqs of the next meetups that are indexed or may need to be.
 func meetupsAfter(v entity.Viewer, after uint64, most int) (seqs []uint64) {
 	for key := range indexed.ScanAfter(v, nil, pb.DirectoryListingKey{Post: after}) {
-		if seqs = append(seqs, key.Post); len(seqs) == most {
+		seqs = append(seqs, key.Post)
+		if len(seqs) == most {
 			break
 		}
 	}
 	left := most
 	for key := range conversation.OpenMeetups.ScanAfter(v, nil, pb.OpenMeetupKey{Seq: after}) {
-		if seqs, left = append(seqs, key.Seq), left-1; left == 0 {
+		seqs = append(seqs, key.Seq)
+		left = left - 1
+		if left == 0 {
 			break
 		}
 	}

@@ -103,7 +103,9 @@ func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.DiscoveryI
 	if profile, _ := user.Profiles.Get(v); person != nil {
 		person.Username = profile.GetUsername() // Listing a page makes the username public.
 	}
-	if l.name, l.text = nameOf(person), person.GetBio(); err != nil || caller.Blocks || person == nil || !l.has(req.Filter) {
+	l.name = nameOf(person)
+	l.text = person.GetBio()
+	if err != nil || caller.Blocks || person == nil || !l.has(req.Filter) {
 		return nil, errListingNotFound
 	}
 	return &pb.DiscoveryItem{Kind: pb.DiscoveryItem_PAGE, Tags: l.tags, Area: l.area, Person: &pb.PersonItem{

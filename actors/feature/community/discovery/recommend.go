@@ -176,7 +176,8 @@ func (p *recommender) sources(req *pb.PickRecommendedRequest) (all []*candidateS
 				continue
 			}
 			if same := normalizeTag(sort[i].request.Tag) + sort[i].request.District; !seen[same] {
-				all, seen[same] = append(all, sort[i]), true
+				all = append(all, sort[i])
+				seen[same] = true
 			}
 		}
 	}
@@ -203,7 +204,8 @@ func (p *recommender) prefetch(l *candidateSource) {
 func (p *recommender) next(l *candidateSource) bool {
 	for len(l.hits) > 0 && p.read < maxRead && !p.full() {
 		what := l.hits[0].What
-		if l.hits = l.hits[1:]; !p.wants(what.ConversationId, what.Seq) {
+		l.hits = l.hits[1:]
+		if !p.wants(what.ConversationId, what.Seq) {
 			continue
 		}
 		p.read++

@@ -27,7 +27,8 @@ func (p *recommender) viewedSources(req *pb.PickRecommendedRequest) (sources []*
 		if slices.Contains(req.TribeIds, r.ConversationId) || !p.wants(r.ConversationId, r.Seq) {
 			continue
 		}
-		if views[r.ConversationId]++; views[r.ConversationId] == 1 {
+		views[r.ConversationId]++
+		if views[r.ConversationId] == 1 {
 			ids = append(ids, r.ConversationId)
 		}
 	}

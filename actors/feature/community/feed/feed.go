@@ -55,7 +55,8 @@ func list(v *entity.View, req *pb.ListFeedRequest) (*pb.ListFeedResponse, error)
 	}
 	places, all := sourcesOf(v)
 	heads := entity.Each(v, places, func(id uint64) position { return nextPost(v, id, last) })
-	resp, limit := &pb.ListFeedResponse{Partial: !all}, int(min(cmp.Or(req.Limit, maxPosts), maxPosts))
+	resp := &pb.ListFeedResponse{Partial: !all}
+	limit := int(min(cmp.Or(req.Limit, maxPosts), maxPosts))
 	v.Unlimited(func() { // Hidden posts and comments make the number of asks unpredictable.
 		var page []position
 		page, resp.Cursor = merge(v, heads, limit)
@@ -109,7 +110,8 @@ func parseCursor(cursor string) (position, error) {
 func sourcesOf(v *entity.View) (ids []uint64, all bool) {
 	left := min(maxSources, entity.QueryAsks.Of(v)/2, entity.StepReads.Of(v)/4)
 	take := func(id uint64) bool {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			return false
 		}
 		if d, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: id}); ok && !d.Left && !d.Settings.GetHidden() && d.Settings.GetMutedUntil() <= v.Now().UnixMilli() {
@@ -136,7 +138,8 @@ func sourcesOf(v *entity.View) (ids []uint64, all bool) {
 func nextPost(v *entity.View, place uint64, last position) position {
 	ask := &pb.FeedHeadRequest{ConversationId: place, At: last.at}
 	if place == last.source {
-		ask.Before, ask.At = last.seq, 0
+		ask.Before = last.seq
+		ask.At = 0
 	} else if place > last.source {
 		ask.At--
 	}
@@ -157,9 +160,11 @@ func add(v *entity.View, resp *pb.ListFeedResponse, post *pb.PostItem) {
 // head does not check membership, which would double the cost of a feed. It is called only for sources
 // listed in the user's own rows.
 func head(v *entity.View, req *pb.FeedHeadRequest) (*pb.FeedHeadResponse, error) {
-	before, until := uint64(math.MaxUint64), min(req.At, v.Now().UnixMilli())
+	before := uint64(math.MaxUint64)
+	until := min(req.At, v.Now().UnixMilli())
 	if req.Before != 0 {
-		before, until = req.Before, v.Now().UnixMilli()
+		before = req.Before
+		until = v.Now().UnixMilli()
 	}
 	seq, at := v.LastUntil(before, until)
 	return &pb.FeedHeadResponse{Seq: seq, At: at}, nil

@@ -29,11 +29,13 @@ func merge(v *entity.View, heads []position, limit int) (page []position, cursor
 		last = m.next[len(m.next)-1]
 		step := m.stepAt(last, left)
 		if step.Readable {
-			page, m.misses[last.source] = append(page, last), 0
+			page = append(page, last)
+			m.misses[last.source] = 0
 		} else if m.misses[last.source]++; m.misses[last.source] >= maxConsecutiveMisses {
 			left -= skipCost
 		}
-		if m.next = m.next[:len(m.next)-1]; step.NextSeq != 0 {
+		m.next = m.next[:len(m.next)-1]
+		if step.NextSeq != 0 {
 			p := position{min(step.NextAt, last.at), last.source, step.NextSeq} // The clock may have been set back between two posts.
 			i, _ := slices.BinarySearchFunc(m.next, p, earliestFirst)
 			m.next = slices.Insert(m.next, i, p)
@@ -90,12 +92,14 @@ func walk(v *entity.View, req *pb.FeedWalkRequest) (*pb.FeedWalkResponse, error)
 }
 
 func walkSteps(v *entity.View, req *pb.FeedWalkRequest) (steps []*pb.FeedStep) {
-	reader, limit := conversation.NewReader(v, v.Caller()), int(min(req.Limit, scanBatch))
+	reader := conversation.NewReader(v, v.Caller())
+	limit := int(min(req.Limit, scanBatch))
 	posts := func(yield func(*entity.Event) bool) { v.MessagesBefore(req.Seq+1, yield) }
 	entity.Prefetch(v, posts, limit, func(post *entity.Event) { reader.CanRead(post) })
 	firstSkip := uint64(0) // The walk ends maxSkippedSeqs below it, so that all skips share one prefetch.
 	for seq, misses := req.Seq, req.Misses; seq != 0 && len(steps) < limit && seq+maxSkippedSeqs >= firstSkip; {
-		post, before := v.Event(seq), seq
+		post := v.Event(seq)
+		before := seq
 		step := &pb.FeedStep{Seq: seq, Readable: post != nil && reader.CanRead(post)}
 		if step.Readable {
 			misses = 0
@@ -108,7 +112,9 @@ func walkSteps(v *entity.View, req *pb.FeedWalkRequest) (steps []*pb.FeedStep) {
 			before = next + 1
 		}
 		step.NextSeq, step.NextAt = v.LastUntil(before, v.Now().UnixMilli())
-		if steps, seq = append(steps, step), step.NextSeq; step.NextAt < req.Since {
+		steps = append(steps, step)
+		seq = step.NextSeq
+		if step.NextAt < req.Since {
 			break
 		}
 	}

@@ -38,7 +38,8 @@ func attendees(v *entity.View, req *pb.MeetupAttendeesRequest) (*pb.MeetupAttend
 	if err != nil {
 		return nil, err
 	}
-	state, organises := cmp.Or(req.State, pb.Attendance_GOING), me.Number == g.Organiser
+	state := cmp.Or(req.State, pb.Attendance_GOING)
+	organises := me.Number == g.Organiser
 	if !organises && state != pb.Attendance_GOING && state != pb.Attendance_MAYBE {
 		return nil, errAttendeeListRestricted
 	}
@@ -49,14 +50,17 @@ func attendees(v *entity.View, req *pb.MeetupAttendeesRequest) (*pb.MeetupAttend
 	resp := &pb.MeetupAttendeesResponse{}
 	var members []uint32
 	for key, ticket := range tickets.ScanAfter(v, d.withState(state), d.ticketKey(state, after)) {
-		if limit--; limit < 0 {
+		limit--
+		if limit < 0 {
 			resp.Cursor = entity.Cursor(after)
 			break
 		}
-		after, members = key.Ticket, append(members, ticket.Member)
+		after = key.Ticket
+		members = append(members, ticket.Member)
 	}
 	people := entity.Each(v, members, func(member uint32) *pb.Attendee {
-		row, id := d.answerOf(v, member), conversation.Name(v, member)
+		row := d.answerOf(v, member)
+		id := conversation.Name(v, member)
 		if id != "" && (organises || id == me.UserId || !row.GetUnlisted() && isAttendeeVisible(v, id)) {
 			return &pb.Attendee{UserId: id, Guests: row.GetGuests(), Arrived: organises && row.GetArrived()}
 		}

@@ -51,7 +51,8 @@ func release(tx *entity.Tx, m *pb.Member, erased bool) {
 
 // releaseSeat deletes a member's RSVP, and schedules a later Step to fill the seat from the waitlist.
 func (d date) releaseSeat(tx *entity.Tx, member uint32) {
-	if d.withdraw(tx, member); d.tally(tx).Waiting > 0 {
+	d.withdraw(tx, member)
+	if d.tally(tx).Waiting > 0 {
 		d.of.scheduleTick(tx)
 	}
 }
@@ -69,7 +70,8 @@ func onPostChanged(tx *entity.Tx, e *pb.PostChanged) error {
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	left := maxTribesPerBlock
 	for key := range user.Tribes.Scan(tx, nil) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			break
 		}
 		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.ApplyMeetupBlockRequest{User: tx.Person(who.UserId).Number})
@@ -96,7 +98,8 @@ func applyBlock(tx *entity.Tx, req *pb.ApplyMeetupBlockRequest) (*pb.ApplyMeetup
 
 // lostDates returns the organizer's dates for which guest has an RSVP, but which guest may no longer attend.
 func lostDates(tx *entity.Tx, guest, organizer *pb.Member) (lost []date) {
-	reader, dates := conversation.NewReader(tx, tx.Person(guest.UserId)), answeredBy(tx, guest.Number, false)
+	reader := conversation.NewReader(tx, tx.Person(guest.UserId))
+	dates := answeredBy(tx, guest.Number, false)
 	barred := entity.Each(tx, dates, func(d date) bool {
 		post := tx.Event(d.of.seq)
 		return d.of.Organiser == organizer.Number && post != nil && !(reader.CanRead(post) && d.of.mayAttend(tx, reader))
@@ -157,12 +160,14 @@ func dropPage(tx *entity.Tx, req *pb.DropMeetupsRequest) (*pb.DropMeetupsRespons
 	}
 	var keys []pb.MeetupAnswerKey
 	for key, ticket := range tickets.Scan(tx, pb.MeetupTicketBySeq(g.seq)) {
-		if keys = append(keys, g.on(key.Date).answerKey(ticket.Member)); len(keys) == attendeeBatch {
+		keys = append(keys, g.on(key.Date).answerKey(ticket.Member))
+		if len(keys) == attendeeBatch {
 			break
 		}
 	}
 	for _, key := range keys {
-		d, id := g.on(key.Date), conversation.Name(tx, key.Member)
+		d := g.on(key.Date)
+		id := conversation.Name(tx, key.Member)
 		if !d.isOver(tx) && mayCome(d.answerOf(tx, key.Member).GetState()) && id != "" && (key.Member != g.Organiser || id != tx.Caller().User) {
 			// Using date 1 merges all dates into one notice. Canceled dates are included, because their
 			// notices may not have been sent yet.
@@ -181,13 +186,15 @@ func dropPage(tx *entity.Tx, req *pb.DropMeetupsRequest) (*pb.DropMeetupsRespons
 
 // check verifies that the tickets and tallies match the RSVPs.
 func check(v *entity.View, report func(sentence string)) {
-	counted, unmatched := map[pb.MeetupTallyKey]*pb.MeetupTally{}, tickets.Count(v, nil)
+	counted := map[pb.MeetupTallyKey]*pb.MeetupTally{}
+	unmatched := tickets.Count(v, nil)
 	for key, row := range answers.Scan(v, nil) {
 		d := date{of: meetup{seq: key.Seq}, number: key.Date}
 		if ticket, _ := tickets.Get(v, d.ticketKey(row.State, row.Ticket)); ticket.GetMember() != key.Member || !tallies.Has(v, d.tallyKey()) {
 			report(fmt.Sprintf("an RSVP for meetup %d has no ticket or tally", key.Seq))
 		}
-		if unmatched--; counted[d.tallyKey()] == nil {
+		unmatched--
+		if counted[d.tallyKey()] == nil {
 			counted[d.tallyKey()] = &pb.MeetupTally{}
 		}
 		count(counted[d.tallyKey()], row, 1)

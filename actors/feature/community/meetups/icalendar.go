@@ -26,7 +26,8 @@ func download(v *entity.View, req *pb.DownloadMeetupRequest) (*pb.DownloadMeetup
 	if req.Date != 0 || len(numbers) == 0 {
 		numbers = []uint32{max(req.Date, 1)}
 	}
-	reader, file := conversation.NewReader(v, v.Caller()), ics.NewCalendarFor("Kith")
+	reader := conversation.NewReader(v, v.Caller())
+	file := ics.NewCalendarFor("Kith")
 	for i, number := range numbers {
 		d, err := g.date(number)
 		if err != nil {

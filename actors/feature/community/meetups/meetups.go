@@ -155,9 +155,12 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 			return cmp.Or[error](err, errMeetupOrganizerUnderage)
 		}
 	}
-	all, coming, own := 0, 0, 0
+	all := 0
+	coming := 0
+	own := 0
 	for key, row := range conversation.OpenMeetups.Scan(tx, nil) {
-		if all++; row.EndsAt > tx.Now().UnixMilli() && conversation.IsRestrictedPost(tx, key.Seq) == forFewer && !isFullyCancelled(tx, key.Seq) {
+		all++
+		if row.EndsAt > tx.Now().UnixMilli() && conversation.IsRestrictedPost(tx, key.Seq) == forFewer && !isFullyCancelled(tx, key.Seq) {
 			coming++
 		}
 		if row.Organiser == me.Number {
@@ -167,7 +170,8 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	moderates := conversation.Can(tx, me, pb.Right_DELETE_MESSAGES)
 	if !moderates {
 		kept := keptForModerators + min(own, 1)*keptForFirsts
-		all, coming = all+kept, coming+kept
+		all = all + kept
+		coming = coming + kept
 	}
 	switch {
 	case own >= maxOpenOfMember && !moderates:
@@ -232,7 +236,8 @@ func (g meetup) address(v entity.Viewer) string {
 }
 
 func (g meetup) setAddress(tx *entity.Tx, address string) error {
-	if address = strings.TrimSpace(address); address == "" {
+	address = strings.TrimSpace(address)
+	if address == "" {
 		addresses.Delete(tx, g.addressKey())
 		return nil
 	}
@@ -244,7 +249,9 @@ func (g meetup) setAddress(tx *entity.Tx, address string) error {
 
 // announce stores a new or changed meetup and emits MeetupChanged.
 func (g meetup) announce(tx *entity.Tx) {
-	g.Revision, g.ChangedAt, g.LastEndsAt = g.Revision+1, tx.Now().UnixMilli(), 0
+	g.Revision = g.Revision + 1
+	g.ChangedAt = tx.Now().UnixMilli()
+	g.LastEndsAt = 0
 	for _, date := range g.Dates {
 		if !date.Cancelled {
 			g.LastEndsAt = max(g.LastEndsAt, date.EndsAt)
@@ -263,7 +270,8 @@ func change(tx *entity.Tx, req *pb.ChangeMeetupRequest) (*pb.ChangeMeetupRespons
 	if len(coming) == 0 {
 		return nil, errMeetupOver
 	}
-	old, address := g.CloneVT(), g.address(tx)
+	old := g.CloneVT()
+	address := g.address(tx)
 	title, description := parseText(post)
 	g.Area, g.Seats, g.Guests = or(req.Area, g.Area), or(req.Seats, g.Seats), or(req.Guests, g.Guests)
 	content, err := text(tx, or(req.Title, title), or(req.Description, description))
@@ -275,7 +283,8 @@ func change(tx *entity.Tx, req *pb.ChangeMeetupRequest) (*pb.ChangeMeetupRespons
 			return nil, err
 		}
 	}
-	moved, reworded := g.Area != old.Area || g.address(tx) != address, conversation.EditContent(tx, post, content) != 0
+	moved := g.Area != old.Area || g.address(tx) != address
+	reworded := conversation.EditContent(tx, post, content) != 0
 	if moved {
 		g.notifyAttendees(tx, pb.PostNotice_RESCHEDULED, coming...)
 	}
@@ -317,7 +326,8 @@ func move(tx *entity.Tx, req *pb.MoveMeetupRequest) (*pb.MoveMeetupResponse, err
 	if err != nil {
 		return nil, err
 	}
-	to, i := newDate(tx.Now(), starts, ends), int(d.number)-1
+	to := newDate(tx.Now(), starts, ends)
+	i := int(d.number) - 1
 	switch {
 	case to.StartsAt == d.StartsAt && to.EndsAt == d.EndsAt:
 		return &pb.MoveMeetupResponse{}, nil

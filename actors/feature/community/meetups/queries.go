@@ -40,7 +40,8 @@ func (g meetup) next(v entity.Viewer) uint32 {
 // show returns the date as the reader sees it, assuming that they can read the post. It scans up to places
 // waitlist entries for their position.
 func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Event, places uint32) *pb.MeetupItem {
-	g, me := d.of, reader.Member()
+	g := d.of
+	me := reader.Member()
 	item := &pb.MeetupItem{
 		ConversationId: v.Self().ID, Seq: g.seq, Date: d.number, Dates: uint32(len(g.Dates)), By: post.By,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Zone: g.Zone, Recurrence: g.Recurrence, Cancelled: d.isCancelled(v),
@@ -54,14 +55,21 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	if me == nil && !reader.CanVisit() {
 		return item // An organizer who has left can read their post, but not its live counts.
 	}
-	t, address := d.tally(v), g.address(v)
-	item.Tribe, item.HasAddress = conversation.Of(v).Name, located && address != ""
-	item.Going, item.Waiting, item.Maybe = t.Going, t.Waiting, t.Maybe
+	t := d.tally(v)
+	address := g.address(v)
+	item.Tribe = conversation.Of(v).Name
+	item.HasAddress = located && address != ""
+	item.Going = t.Going
+	item.Waiting = t.Waiting
+	item.Maybe = t.Maybe
 	if me == nil {
 		return item
 	}
-	item.Member, item.Organises, item.MayCancel = true, me.Number == g.Organiser, d.isUpcoming(v) && g.mayCancel(v, me)
-	if item.Mine = d.attendance(v, me.Number, places); item.Organises {
+	item.Member = true
+	item.Organises = me.Number == g.Organiser
+	item.MayCancel = d.isUpcoming(v) && g.mayCancel(v, me)
+	item.Mine = d.attendance(v, me.Number, places)
+	if item.Organises {
 		item.Arrived = t.Arrived
 	}
 	// Only a seat for an upcoming date reveals the address.
@@ -75,7 +83,8 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 // prefetch prefetches the asks for reading and showing the meetups at seqs, in one round trip.
 func prefetch(v *entity.View, seqs []uint64) {
 	entity.Prefetch(v, slices.Values(seqs), len(seqs), func(seq uint64) {
-		post, reader := v.Event(seq), conversation.NewReader(v, v.Caller())
+		post := v.Event(seq)
+		reader := conversation.NewReader(v, v.Caller())
 		if post == nil || post.By == "" {
 			return
 		}
@@ -131,11 +140,13 @@ func listPage(v *entity.View, req *pb.ListMeetupsRequest, maxDates uint32, maxBy
 	if req.Cursor != "" && !ok {
 		return nil, entity.ErrInvalidCursor
 	}
-	resp, reader := &pb.ListMeetupsResponse{}, conversation.NewReader(v, v.Caller())
+	resp := &pb.ListMeetupsResponse{}
+	reader := conversation.NewReader(v, v.Caller())
 	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.CanVisit()) {
 		return resp, nil
 	}
-	limit, bytes := int(min(cmp.Or(req.Limit, defaultPage), maxDates)), 0
+	limit := int(min(cmp.Or(req.Limit, defaultPage), maxDates))
+	bytes := 0
 	posts := map[uint64]*entity.Event{} // nil if the reader cannot read the post
 	for _, d := range candidates(v, req, reader.Member().GetNumber()) {
 		if slices.Compare(d.position(), after) <= 0 {
@@ -156,7 +167,9 @@ func listPage(v *entity.View, req *pb.ListMeetupsRequest, maxDates uint32, maxBy
 			break
 		}
 		item := d.show(v, reader, post, placesInList)
-		resp.Meetups, bytes, after = append(resp.Meetups, item), bytes+size(item), d.position()
+		resp.Meetups = append(resp.Meetups, item)
+		bytes = bytes + size(item)
+		after = d.position()
 	}
 	return resp, nil
 }
@@ -224,7 +237,8 @@ func ofAllTribes(v *entity.View) (each []*pb.ListMeetupsRequest) {
 func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb.MeetupItem, full bool, err error) {
 	merge := func(pages []entity.Answer[*pb.ListMeetupsResponse]) {
 		for _, said := range pages {
-			if all = append(all, said.Reply.GetMeetups()...); said.Err != nil {
+			all = append(all, said.Reply.GetMeetups()...)
+			if said.Err != nil {
 				err = said.Err
 			}
 		}
@@ -238,7 +252,8 @@ func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb
 		for i, said := range pages {
 			if page := said.Reply.GetMeetups(); said.Reply.GetCursor() != "" && (!full || page[len(page)-1].StartsAt < all[len(all)-1].StartsAt) {
 				next := each[i].CloneVT()
-				next.Cursor, next.Limit = said.Reply.Cursor, uint32(most-len(page))
+				next.Cursor = said.Reply.Cursor
+				next.Limit = uint32(most - len(page))
 				rest = append(rest, &pb.ListRestOfMeetupsRequest{ConversationId: next.ConversationId, List: next})
 			}
 		}
@@ -252,7 +267,8 @@ func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb
 func truncateToFit(items []*pb.MeetupItem, most int) (first []*pb.MeetupItem, full bool) {
 	left := maxCalendarBytes
 	for i, item := range items {
-		if left -= item.SizeVT(); left <= 0 || i+1 == most {
+		left -= item.SizeVT()
+		if left <= 0 || i+1 == most {
 			return items[:i+1], true
 		}
 	}

@@ -87,7 +87,8 @@ func parseRule(rule string) (*rrule.ROption, error) {
 // requireDateInEachPeriod rejects rules that can leave a day, week or month without a date. This limits
 // CPU time: the library cannot be interrupted, and would search for a match until the year 9999.
 func requireDateInEachPeriod(o *rrule.ROption) error {
-	monthly, days := o.Freq == rrule.MONTHLY, o.Bymonthday
+	monthly := o.Freq == rrule.MONTHLY
+	days := o.Bymonthday
 	inEveryMonth := func(n, last int) bool { return n == -1 || 1 <= n && n <= last }
 	for _, weekday := range o.Byweekday {
 		if valid := monthly && inEveryMonth(weekday.N(), maxMonthWeek) || o.Freq == rrule.WEEKLY && weekday.N() == 0; !valid {

@@ -114,14 +114,17 @@ func (d date) decide(tx *entity.Tx, old *pb.MeetupAnswer, req *pb.AnswerMeetupRe
 	case req.Guests > max(d.of.Guests, old.GetGuests()):
 		return nil, errTooManyGuests.With(d.of.Guests)
 	}
-	row, t := &pb.MeetupAnswer{State: req.State, Guests: req.Guests, Unlisted: req.Unlisted}, d.tally(tx)
+	row := &pb.MeetupAnswer{State: req.State, Guests: req.Guests, Unlisted: req.Unlisted}
+	t := d.tally(tx)
 	switch was := old.GetState(); {
 	case was == pb.Attendance_GOING && req.State == was && req.Guests > old.Guests && (t.Waiting > 0 || !d.hasRoom(t, req.Guests-old.Guests)):
 		return nil, errNoSeatsForGuests
 	case was == pb.Attendance_WAITING && req.Guests > old.Guests && t.Waiting > 1:
 		return nil, errWaitlistGuestsLocked
 	case was == req.State, was == pb.Attendance_WAITING && req.State == pb.Attendance_GOING:
-		row.State, row.Ticket, row.Arrived = was, old.Ticket, old.Arrived
+		row.State = was
+		row.Ticket = old.Ticket
+		row.Arrived = old.Arrived
 	case req.State != pb.Attendance_GOING, t.Waiting == 0 && d.hasRoom(t, 1+req.Guests):
 	case t.Waiting == 0 && t.Going == d.of.Seats && tx.Mutant(mutant.SeatTwice):
 	case t.Waiting >= maxWaiting:
@@ -142,7 +145,8 @@ func (d date) promoteWaitlist(tx *entity.Tx, most int) (left int) {
 	for ; most > 0 && d.isUpcoming(tx) && d.tally(tx).Waiting > 0; most-- {
 		member := d.firstWaiting(tx)
 		row := d.answerOf(tx, member).CloneVT()
-		row.State, row.Guests = pb.Attendance_GOING, min(row.Guests, d.of.Guests)
+		row.State = pb.Attendance_GOING
+		row.Guests = min(row.Guests, d.of.Guests)
 		if !d.hasRoom(d.tally(tx), 1+row.Guests) {
 			break
 		}
@@ -195,7 +199,8 @@ func (d date) withdraw(tx *entity.Tx, member uint32) {
 func count(t *pb.MeetupTally, row *pb.MeetupAnswer, by int) {
 	switch party := uint32(by) * (1 + row.Guests); row.State {
 	case pb.Attendance_GOING:
-		if t.Going += party; row.Arrived {
+		t.Going += party
+		if row.Arrived {
 			t.Arrived += party
 		}
 	case pb.Attendance_WAITING:
@@ -239,7 +244,8 @@ func (d date) attendance(v entity.Viewer, member uint32, places uint32) *pb.Atte
 
 func (d date) placeOf(v entity.Viewer, ticket uint64, most uint32) (place uint32) {
 	for key := range tickets.Scan(v, d.withState(pb.Attendance_WAITING)) {
-		if place++; key.Ticket == ticket {
+		place++
+		if key.Ticket == ticket {
 			return place
 		} else if place == most {
 			break

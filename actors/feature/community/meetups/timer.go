@@ -51,8 +51,10 @@ func tick(tx *entity.Tx, req *pb.TickMeetupRequest) (*pb.TickMeetupResponse, err
 // runDue sends due reminders, fills free seats and deletes expired RSVPs. It then stores the meetup and
 // resets its timer. It reports whether any date entered or left the OVER stage.
 func (g meetup) runDue(tx *entity.Tx) (turned bool) {
-	zone, left := entity.Zone(g.Zone), attendeeBatch
-	row, next := &pb.OpenMeetup{Organiser: g.Organiser}, time.Time{}
+	zone := entity.Zone(g.Zone)
+	left := attendeeBatch
+	row := &pb.OpenMeetup{Organiser: g.Organiser}
+	next := time.Time{}
 	for i := range uint32(len(g.Dates)) {
 		d := g.on(i + 1)
 		if d.Stage == pb.Meetup_Date_FORGOTTEN {
@@ -65,7 +67,8 @@ func (g meetup) runDue(tx *entity.Tx) (turned bool) {
 		} else if left = d.forget(tx, left); d.Stage == pb.Meetup_Date_FORGOTTEN {
 			continue
 		}
-		if row.EndsAt = max(row.EndsAt, d.EndsAt); next.IsZero() || due.Before(next) {
+		row.EndsAt = max(row.EndsAt, d.EndsAt)
+		if next.IsZero() || due.Before(next) {
 			next = due
 		}
 	}
@@ -75,7 +78,8 @@ func (g meetup) runDue(tx *entity.Tx) (turned bool) {
 		addresses.Delete(tx, g.addressKey())
 		return turned
 	}
-	if conversation.OpenMeetups.Put(tx, pb.OpenMeetupKey{Seq: g.seq}, row); left == 0 {
+	conversation.OpenMeetups.Put(tx, pb.OpenMeetupKey{Seq: g.seq}, row)
+	if left == 0 {
 		next = tx.Soon()
 	}
 	tx.TellAtAnonymous(g.timer(), next, &pb.TickMeetupRequest{Seq: g.seq})
@@ -98,7 +102,8 @@ func (d date) dueAt(v entity.Viewer, zone *time.Location) time.Time {
 // OVER. After downtime, it sends only the latest reminder, and none if the date has started.
 func (d date) advance(tx *entity.Tx, zone *time.Location) (turned bool) {
 	was := d.Stage
-	switch d.Stage = stageAt(tx.Now(), d.Meetup_Date, zone); {
+	d.Stage = stageAt(tx.Now(), d.Meetup_Date, zone)
+	switch {
 	case d.Cancelled:
 	case d.Stage <= was:
 		return d.Stage < was && was == pb.Meetup_Date_OVER // The clock was set back.
@@ -147,8 +152,10 @@ func (g meetup) removeNonReaders(tx *entity.Tx) {
 
 func (g meetup) walk(tx *entity.Tx, req *pb.NotifyAttendeesRequest, dates []uint32) {
 	dates = slices.DeleteFunc(slices.Clone(dates), func(number uint32) bool { return !tallies.Has(tx, g.on(number).tallyKey()) })
-	if slices.Reverse(dates); len(dates) > 0 { // Latest first, so notifyPage can skip users who also have an earlier date.
-		req.Seq, req.Dates = g.seq, dates
+	slices.Reverse(dates)
+	if len(dates) > 0 { // Latest first, so notifyPage can skip users who also have an earlier date.
+		req.Seq = g.seq
+		req.Dates = dates
 		tx.Continue(req)
 	}
 }
@@ -203,10 +210,14 @@ func scanTimerKey(req *pb.NotifyAttendeesRequest) entity.Key {
 // page returns the next batch of members affected by req, and the request for the following batch.
 func (d date) page(tx *entity.Tx, req *pb.NotifyAttendeesRequest) (members []*pb.Member, next *pb.NotifyAttendeesRequest) {
 	next = &pb.NotifyAttendeesRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why, Unseat: req.Unseat}
-	last, looked := d.ticketKey(pb.Attendance_State(req.State), req.Ticket), 0
+	last := d.ticketKey(pb.Attendance_State(req.State), req.Ticket)
+	looked := 0
 	for key, ticket := range tickets.ScanAfter(tx, pb.MeetupTicketBySeqDate(d.of.seq, d.number), last) {
-		if looked++; looked > notifyBatch {
-			next.Dates, next.State, next.Ticket = req.Dates, last.State, last.Ticket
+		looked++
+		if looked > notifyBatch {
+			next.Dates = req.Dates
+			next.State = last.State
+			next.Ticket = last.Ticket
 			break
 		}
 		last = key

@@ -59,7 +59,8 @@ func outranks(why pb.PostNotice_Why, old *pb.PostNotice) bool {
 // spendAlert reports whether the rate limits allow an alert for cause, and records it if so. anew is true
 // if the notice was previously withdrawn.
 func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, anew bool) bool {
-	ring, most := &pb.UnseenAlerts_Alert{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}, maxAlertsPerSource
+	ring := &pb.UnseenAlerts_Alert{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}
+	most := maxAlertsPerSource
 	switch why := cause.Why; {
 	case why == pb.PostNotice_REPLIED: // Comments and replies can be muted, so they share a limit separate from mentions.
 		ring.Why = pb.PostNotice_COMMENTED
@@ -68,15 +69,19 @@ func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, ane
 		most = 1
 	}
 	rings := slices.DeleteFunc(unseenAlerts.Edit(tx).Alerts, func(r *pb.UnseenAlerts_Alert) bool { return tx.Now().Sub(time.UnixMilli(r.At)).Abs() >= alertWindow })
-	byOne, here, all := 0, 0, 0
+	byOne := 0
+	here := 0
+	all := 0
 	for _, r := range rings {
 		if r.Why != ring.Why {
 			continue
 		}
-		if all++; r.ConversationId != ring.ConversationId {
+		all++
+		if r.ConversationId != ring.ConversationId {
 			continue
 		}
-		if here++; r.Mark == ring.Mark {
+		here++
+		if r.Mark == ring.Mark {
 			byOne++
 		}
 	}
@@ -105,7 +110,8 @@ func clearAlerts(tx *entity.Tx, which func(*pb.UnseenAlerts_Alert) bool) {
 	if !slices.ContainsFunc(row.Alerts, which) {
 		return
 	}
-	if row.Alerts = slices.DeleteFunc(row.Alerts, which); len(row.Alerts) > 0 {
+	row.Alerts = slices.DeleteFunc(row.Alerts, which)
+	if len(row.Alerts) > 0 {
 		unseenAlerts.Put(tx, row)
 	} else {
 		unseenAlerts.Delete(tx)

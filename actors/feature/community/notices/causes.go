@@ -68,10 +68,13 @@ func withdraw(tx *entity.Tx, old *pb.PostNotice, gone func(*pb.PostNotice_Cause)
 		return
 	}
 	row := old.CloneVT()
-	if row.Causes = slices.DeleteFunc(row.Causes, gone); len(row.Causes) > 0 {
+	row.Causes = slices.DeleteFunc(row.Causes, gone)
+	if len(row.Causes) > 0 {
 		applyTopCause(row)
 	} else {
-		row.Withdrawn, row.Unread, row.Comment = true, false, 0
+		row.Withdrawn = true
+		row.Unread = false
+		row.Comment = 0
 	}
 	user.PostNotices.Put(tx, user.NoticeKey(row), row)
 	emit(tx, forClient(row))
@@ -83,7 +86,8 @@ func applyTopCause(row *pb.PostNotice) {
 	row.Why = pb.PostNotice_WHY_UNSPECIFIED
 	for _, c := range row.Causes {
 		if c.Why > row.Why {
-			row.Why, row.Comment = c.Why, c.Comment
+			row.Why = c.Why
+			row.Comment = c.Comment
 		}
 	}
 }

@@ -54,7 +54,8 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	case blockStops(req.Why) && user.HasBlocked(tx, tx.Person(by)):
 	default:
 		renew(tx, row, old, newCause(tx, req, by))
-		if user.PostNotices.Put(tx, key, row); old == nil || old.Withdrawn {
+		user.PostNotices.Put(tx, key, row)
+		if old == nil || old.Withdrawn {
 			evictOldest(tx, row.ConversationId)
 		}
 		emit(tx, forClient(row))
@@ -67,7 +68,9 @@ func isPersonal(why pb.PostNotice_Why) bool { return why <= pb.PostNotice_MENTIO
 
 // renew fills in row, which replaces the notice old (possibly nil), and schedules its alert.
 func renew(tx *entity.Tx, row, old *pb.PostNotice, cause *pb.PostNotice_Cause) {
-	row.At, row.Unread, row.AlertAt = tx.Now().UnixMilli(), true, old.GetAlertAt()
+	row.At = tx.Now().UnixMilli()
+	row.Unread = true
+	row.AlertAt = old.GetAlertAt()
 	if old.GetUnread() && row.Date == 0 { // For a meetup date, the latest cause supersedes earlier ones.
 		row.Causes = slices.Clone(old.Causes)
 	}
@@ -113,7 +116,8 @@ func emit(tx *entity.Tx, changed *pb.PostNotice) {
 // forClient returns a copy of a notice without its internal fields.
 func forClient(row *pb.PostNotice) *pb.PostNotice {
 	row = row.CloneVT()
-	row.Causes, row.AlertAt = nil, 0
+	row.Causes = nil
+	row.AlertAt = 0
 	return row
 }
 

@@ -114,7 +114,8 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 			return nil, err
 		}
 	}
-	access.Asked, access.Quiet = true, !arrives
+	access.Asked = true
+	access.Quiet = !arrives
 	putAccess(tx, me, access)
 	return &pb.FollowResponse{}, nil // Do not reveal whether the request was delivered.
 }
@@ -171,7 +172,8 @@ func unfollow(tx *entity.Tx, req *pb.UnfollowRequest) (*pb.UnfollowResponse, err
 		return nil, err
 	}
 	me := tx.Caller().User
-	left, key := dropFollower(tx, me), accessKey(tx, me)
+	left := dropFollower(tx, me)
+	key := accessKey(tx, me)
 	if !left && !accessRows.Has(tx, key) {
 		recordDataLocation(tx, me) // The page stores this call's request ID, which erasure must find.
 	}
@@ -244,7 +246,8 @@ func remove(tx *entity.Tx, req *pb.RemoveFollowerRequest) (*pb.RemoveFollowerRes
 		return nil, err
 	}
 	followed := dropFollower(tx, req.UserId)
-	if conversation.MarkExpelled(tx, req.UserId); followed {
+	conversation.MarkExpelled(tx, req.UserId)
+	if followed {
 		access := accessRows.Edit(tx, accessKey(tx, req.UserId))
 		access.Refused = true
 		putAccess(tx, req.UserId, access)
@@ -254,7 +257,8 @@ func remove(tx *entity.Tx, req *pb.RemoveFollowerRequest) (*pb.RemoveFollowerRes
 
 // onPersonBlocked applies a block to both users' pages, even if the pages do not exist yet.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
-	me, t := tx.Caller().User, tx.Self().Tenant
+	me := tx.Caller().User
+	t := tx.Self().Tenant
 	for _, shut := range []*pb.ApplyPageBlockRequest{{Owner: me, UserId: who.UserId}, {Owner: who.UserId, UserId: me}} {
 		tx.Tell(entity.Conversation(t, tx.PageNumber(shut.Owner)), shut)
 	}
@@ -270,7 +274,8 @@ func applyBlock(tx *entity.Tx, req *pb.ApplyPageBlockRequest) (*pb.ApplyPageBloc
 	dropFollower(tx, req.UserId)
 	conversation.MarkExpelled(tx, req.UserId)
 	if access := accessRows.Edit(tx, accessKey(tx, req.UserId)); access.Asked {
-		access.Asked, access.Quiet = req.UserId != tx.Caller().User, true
+		access.Asked = req.UserId != tx.Caller().User
+		access.Quiet = true
 		putAccess(tx, req.UserId, access)
 	}
 	return &pb.ApplyPageBlockResponse{}, nil

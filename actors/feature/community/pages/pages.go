@@ -55,15 +55,21 @@ func create(tx *entity.Tx, owner string) error {
 	case info.PageOf == owner:
 		return nil
 	case !conversation.Info.Has(tx):
-		info.Type, info.Signatures, info.JoinRule = pb.Conversation_PAGE, true, pb.JoinRule_INVITED
+		info.Type = pb.Conversation_PAGE
+		info.Signatures = true
+		info.JoinRule = pb.JoinRule_INVITED
 		info.Permissions = &pb.Permissions{Send: pb.Role_OWNER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_OWNER, Pin: pb.Role_OWNER}
 	case info.Type == pb.Conversation_PAGE && info.PageOf == "" && info.Members == 0: // Reuse the page of an erased user with the same ID.
-		info.DissolvedAt, info.Large, info.ProtectedBy, info.Begins = 0, false, nil, tx.Head().Seq+1
+		info.DissolvedAt = 0
+		info.Large = false
+		info.ProtectedBy = nil
+		info.Begins = tx.Head().Seq + 1
 		info.DelistedBy = nil
 	default: // ID collision, with a probability of 1 in 2^52.
 		return errPageIDCollision.With(owner)
 	}
-	info.PageOf, info.CreatedAt = owner, tx.Now().UnixMilli()
+	info.PageOf = owner
+	info.CreatedAt = tx.Now().UnixMilli()
 	conversation.Info.Put(tx, info)
 	_, err := conversation.AddMembers(tx, &pb.PageOpened{UserId: owner}, pb.Role_OWNER, owner)
 	return err
@@ -111,7 +117,8 @@ func followers(v *entity.View, req *pb.ListFollowersRequest) (*pb.ListFollowersR
 			resp.UserIds = append(resp.UserIds, id)
 		}
 	}
-	resp.UserIds, resp.Cursor = filterVisible(v, req.UserId, resp.UserIds), cursor
+	resp.UserIds = filterVisible(v, req.UserId, resp.UserIds)
+	resp.Cursor = cursor
 	return resp, nil
 }
 

@@ -58,7 +58,8 @@ func tagsIn(v entity.Viewer, c *pb.Content) (all []uint64) {
 		}
 		word := string(utf16.Decode(units[e.Offset:][:min(e.Length, maxTagBytes+2)]))
 		if len(words) < maxSpellings && !slices.Contains(words, word) {
-			words, all = append(words, word), append(all, tagOf(v, word))
+			words = append(words, word)
+			all = append(all, tagOf(v, word))
 		}
 	}
 	slices.Sort(all)
@@ -67,7 +68,8 @@ func tagsIn(v entity.Viewer, c *pb.Content) (all []uint64) {
 
 // retag updates a post's hashtag index entries to match c. A nil c removes them all.
 func retag(tx *entity.Tx, seq uint64, c *pb.Content) error {
-	key, now := pb.PostTagsKey{Seq: seq}, tagsIn(tx, c)
+	key := pb.PostTagsKey{Seq: seq}
+	now := tagsIn(tx, c)
 	if len(now) > maxHashtags {
 		return errTooManyHashtags.With(maxHashtags)
 	}
@@ -95,7 +97,8 @@ func retag(tx *entity.Tx, seq uint64, c *pb.Content) error {
 func untagPage(tx *entity.Tx, req *pb.UntagPageRequest) (*pb.UntagPageResponse, error) {
 	left := untagBatch
 	for key := range tags.ScanRange(tx, pb.PostTagsKey{Seq: req.From}, pb.PostTagsKey{Seq: req.Through + 1}) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			tx.Continue(&pb.UntagPageRequest{From: key.Seq, Through: req.Through})
 			break
 		}

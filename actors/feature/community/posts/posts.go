@@ -60,7 +60,8 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	resp, reader := &pb.ListPostsResponse{}, conversation.NewReader(v, v.Caller())
+	resp := &pb.ListPostsResponse{}
+	reader := conversation.NewReader(v, v.Caller())
 	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.CanVisit() {
 		return resp, nil
 	}
@@ -87,7 +88,8 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 	var page []*entity.Event
 	looked, bytes := 0, 0
 	for seq, post := range entity.ReadAhead(v, posts, limit, most, func(_ uint64, post *entity.Event) { reader.CanRead(post) }) {
-		if looked++; looked <= most && !reader.CanRead(post) {
+		looked++
+		if looked <= most && !reader.CanRead(post) {
 			continue // Even on a full page, or the cursor would reveal a hidden post's hashtag.
 		}
 		if looked > most || len(page) == limit {
@@ -107,7 +109,8 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 		if item == nil {
 			item = show(v, reader, post)
 		}
-		resp.Posts, bytes = append(resp.Posts, item), bytes+entity.EncodedSize(item)
+		resp.Posts = append(resp.Posts, item)
+		bytes = bytes + entity.EncodedSize(item)
 	}
 }
 
@@ -166,7 +169,8 @@ func get(v *entity.View, req *pb.GetPostRequest) (*pb.GetPostResponse, error) {
 
 // show converts a post to its API form for reader, who must be allowed to read it.
 func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.PostItem {
-	info, sent := conversation.Of(v), post.Body.(*pb.MessageSent)
+	info := conversation.Of(v)
+	sent := post.Body.(*pb.MessageSent)
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: post.Seq})
 	item := &pb.PostItem{
 		ConversationId: v.Self().ID, Seq: post.Seq, At: post.At, By: post.By, Content: sent.Content, EditedAt: sent.EditedAt,
@@ -187,11 +191,14 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 		return item // An author who has left can read their post, but not its live counts.
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
-	item.Tribe, item.Views, item.OnWeb = info.Name, viewsOf(v, post.Seq), conversation.IsOnPublicPage(v, post)
+	item.Tribe = info.Name
+	item.Views = viewsOf(v, post.Seq)
+	item.OnWeb = conversation.IsOnPublicPage(v, post)
 	item.Likes, item.Liked = conversation.Likes(v, post.Seq, me)
 	summary := &pb.ThreadSummaryRequest{ConversationId: v.Self().ID, Seq: post.Seq, Access: readAccess(v, reader, post, row)}
 	thread := entity.AskOptional[*pb.ThreadSummaryResponse](v, summary) // Show the post even if its thread is damaged.
-	item.Comments, item.Latest = thread.GetTotal(), thread.GetLatest()
+	item.Comments = thread.GetTotal()
+	item.Latest = thread.GetLatest()
 	return item
 }
 

@@ -22,8 +22,10 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		return nil, err
 	}
 	me, _ := conversation.Member(tx, tx.Caller().User)
-	key, wrote := pb.PostSettingsKey{Seq: req.Seq}, post.By == tx.Caller().User
-	old, row := conversation.PostSettings.Edit(tx, key), conversation.PostSettings.Edit(tx, key)
+	key := pb.PostSettingsKey{Seq: req.Seq}
+	wrote := post.By == tx.Caller().User
+	old := conversation.PostSettings.Edit(tx, key)
+	row := conversation.PostSettings.Edit(tx, key)
 	if !wrote && (req.Readers != nil || !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES)) {
 		return nil, errPostChangeDenied
 	}
@@ -118,7 +120,8 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 	if err != nil {
 		return nil, err
 	}
-	info, resp := conversation.Of(v), &pb.PostAudienceResponse{}
+	info := conversation.Of(v)
+	resp := &pb.PostAudienceResponse{}
 	offer := func(kind pb.Readers_Kind, people uint32) {
 		onWeb := kind == pb.Readers_PUBLIC && conversation.HasPublicPage(v)
 		resp.Audiences = append(resp.Audiences, &pb.AudienceItem{Kind: kind, AtMost: min(people, info.Members-1), OnWeb: onWeb})
@@ -166,7 +169,8 @@ func mayRead(v *entity.View, req *pb.MayReadPostRequest) (*pb.MayReadPostRespons
 
 // access returns a user's permissions in a post's thread. It runs on the tribe or page.
 func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, error) {
-	reader, post := conversation.NewReader(v, v.Person(req.UserId)), v.Event(req.Seq)
+	reader := conversation.NewReader(v, v.Person(req.UserId))
+	post := v.Event(req.Seq)
 	me := reader.Member()
 	if entity.QueryMutant(v, mutant.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {
 		return &pb.PostAccessResponse{Reads: true, Member: true}, nil
@@ -175,7 +179,8 @@ func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, 
 		return &pb.PostAccessResponse{}, nil
 	}
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})
-	resp, all := readAccess(v, reader, post, row), conversation.RightsOf(v, me)
+	resp := readAccess(v, reader, post, row)
+	all := conversation.RightsOf(v, me)
 	if !resp.Reads {
 		return resp, nil
 	}
@@ -199,7 +204,8 @@ func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, 
 // readAccess returns the part of access that decides which comments reader sees. reader must be allowed to
 // read the post. row holds the post's settings, and may be nil.
 func readAccess(v *entity.View, reader *conversation.Reader, post *entity.Event, row *pb.PostSettings) *pb.PostAccessResponse {
-	me, info := reader.Member(), conversation.Of(v)
+	me := reader.Member()
+	info := conversation.Of(v)
 	// An author who has left can still read their post, but can read its comments only if it is public.
 	if me == nil && (row.GetKind() != pb.Readers_PUBLIC || !reader.CanVisit()) {
 		return &pb.PostAccessResponse{}

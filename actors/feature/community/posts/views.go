@@ -33,7 +33,8 @@ var viewers = entity.TableBy[pb.PostViewersKey]()
 // view records post views. It stores no request ID and emits no event, because either would record who
 // read which post.
 func view(tx *entity.Tx, req *pb.ViewPostsRequest) (*pb.ViewPostsResponse, error) {
-	resp, reader := &pb.ViewPostsResponse{}, conversation.NewReader(tx, tx.Caller())
+	resp := &pb.ViewPostsResponse{}
+	reader := conversation.NewReader(tx, tx.Caller())
 	if len(req.Seqs) > maxViewedPerCall {
 		return nil, entity.ErrTooManyItems.With("seqs", maxViewedPerCall)
 	}
@@ -56,7 +57,8 @@ func view(tx *entity.Tx, req *pb.ViewPostsRequest) (*pb.ViewPostsResponse, error
 		}
 	}
 	for _, post := range reader.Filter(posts) {
-		key, row := pb.PostViewersKey{Seq: post.Seq}, viewers.Edit(tx, pb.PostViewersKey{Seq: post.Seq})
+		key := pb.PostViewersKey{Seq: post.Seq}
+		row := viewers.Edit(tx, pb.PostViewersKey{Seq: post.Seq})
 		if addViewer(row, binary.BigEndian.Uint32(tx.KeyedHash("view", fmt.Sprint(tx.Self().ID, post.Seq), string(me.Mark)))) {
 			viewers.Put(tx, key, row)
 		}

@@ -8,10 +8,13 @@ import (
 )
 
 func TestViews_ExactTo500ThenApproximateAndMonotonic(t *testing.T) {
-	rng, row, last := rand.New(rand.NewPCG(1, 2)), &pb.PostViewers{}, uint32(0)
+	rng := rand.New(rand.NewPCG(1, 2))
+	row := &pb.PostViewers{}
+	last := uint32(0)
 	for readers := uint32(1); readers <= 100_000; readers++ {
 		hash := rng.Uint32()
-		if addViewer(row, hash); addViewer(row, hash) {
+		addViewer(row, hash)
+		if addViewer(row, hash) {
 			t.Fatalf("reader %d counts twice", readers)
 		}
 		got := countViewers(row.Least)

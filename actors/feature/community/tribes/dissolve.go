@@ -53,7 +53,8 @@ func scheduleDissolvedNotices(tx *entity.Tx, user uint64) {
 // notifyDissolved sends the dissolution notice to a batch of members, or withdraws it if the tribe was
 // restored. Without it, inactive members would lose their posts with no warning.
 func notifyDissolved(tx *entity.Tx, req *pb.NotifyDissolvedRequest) (*pb.NotifyDissolvedResponse, error) {
-	info, left := conversation.Of(tx), endNoticeBatch
+	info := conversation.Of(tx)
+	left := endNoticeBatch
 	if !isTribe(tx) || info.DissolvedAt != 0 {
 		return &pb.NotifyDissolvedResponse{}, nil
 	}
@@ -62,7 +63,8 @@ func notifyDissolved(tx *entity.Tx, req *pb.NotifyDissolvedRequest) (*pb.NotifyD
 		if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); m.Role != pb.Role_OWNER {
 			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_DISSOLVED, By: owner, Withdrawn: !info.Frozen})
 		}
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			scheduleDissolvedNotices(tx, key.User)
 			break
 		}
@@ -81,8 +83,10 @@ func requireOwner(tx *entity.Tx) (*pb.Conversation, error) {
 // freeze makes the tribe read-only and records the end of its grace period, in Unix milliseconds. Zero
 // unfreezes it.
 func freeze(tx *entity.Tx, endsAt int64) {
-	info, t := conversation.Info.Edit(tx), conversation.Tribes.Edit(tx)
-	info.Frozen, t.EndsAt = endsAt != 0, endsAt
+	info := conversation.Info.Edit(tx)
+	t := conversation.Tribes.Edit(tx)
+	info.Frozen = endsAt != 0
+	t.EndsAt = endsAt
 	conversation.Info.Put(tx, info)
 	conversation.Tribes.Put(tx, t)
 }

@@ -86,7 +86,8 @@ func mayCreateGroup(v entity.Viewer) error {
 	}
 	all, theirs := 0, 0
 	for _, row := range groups.Scan(v, nil) {
-		if all++; row.By == me.Number {
+		all++
+		if row.By == me.Number {
 			theirs++
 		}
 	}
@@ -187,7 +188,8 @@ func review(tx *entity.Tx, req *pb.ReviewTribeGroupRequest) (*pb.ReviewTribeGrou
 	for _, id := range said.GetOutsiders() {
 		tx.Continue(&pb.EvictRequest{User: tx.Person(id).Number})
 	}
-	if invalidateAdmissions(tx); cursor != "" {
+	invalidateAdmissions(tx)
+	if cursor != "" {
 		tx.Continue(&pb.ReviewTribeGroupRequest{Cursor: cursor})
 	}
 	return &pb.ReviewTribeGroupResponse{}, err
@@ -202,7 +204,8 @@ func listGroups(v *entity.View, _ *pb.TribeGroupsRequest) (*pb.TribeGroupsRespon
 	for key := range groups.Scan(v, nil) {
 		each = append(each, &pb.TribeGroupCardRequest{ConversationId: key.Conversation})
 	}
-	resp, all := &pb.TribeGroupsResponse{}, conversation.Can(v, me, pb.Right_DELETE_MESSAGES)
+	resp := &pb.TribeGroupsResponse{}
+	all := conversation.Can(v, me, pb.Right_DELETE_MESSAGES)
 	for _, one := range entity.AskAll[*pb.TribeGroupCard](v, each) {
 		if g := one.Reply; one.Err == nil && (all || g.Role != pb.Role_ROLE_UNSPECIFIED || g.JoinRule != pb.JoinRule_INVITED) {
 			resp.Groups = append(resp.Groups, g)
@@ -242,7 +245,8 @@ func removeGroup(tx *entity.Tx, req *pb.RemoveTribeGroupRequest) (*pb.RemoveTrib
 // admit anyone.
 func detach(tx *entity.Tx, _ *pb.DetachTribeGroupRequest) (*pb.DetachTribeGroupResponse, error) {
 	if info := conversation.Info.Edit(tx); inTribe(tx) && info.DissolvedAt == 0 {
-		info.ParentId, info.JoinRule = 0, pb.JoinRule_INVITED
+		info.ParentId = 0
+		info.JoinRule = pb.JoinRule_INVITED
 		conversation.Info.Put(tx, info)
 		leaveCounts.Delete(tx)
 		tx.EmitAnonymous(&pb.GroupDetached{})

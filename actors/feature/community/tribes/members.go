@@ -294,7 +294,8 @@ func checkLimits(v *entity.View, _ *pb.CheckTribeLimitsRequest) (*pb.CheckTribeL
 func capacityOf(v entity.Viewer) *pb.CheckTribeLimitsResponse {
 	joined, owned := 0, 0
 	for _, row := range user.Tribes.Scan(v, nil) {
-		if joined++; row.Owner {
+		joined++
+		if row.Owner {
 			owned++
 		}
 	}

@@ -67,7 +67,8 @@ const checkMarks = "✓✔✅☑🗸🗹"
 func skeleton(name string) string {
 	name = norm.NFKC.String(strings.Map(withoutTiny, name))
 	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(strings.Map(text.Simplify, name)))))
-	spelled, last := strings.ContainsFunc(name, isAlphanumeric), rune(0)
+	spelled := strings.ContainsFunc(name, isAlphanumeric)
+	last := rune(0)
 	name = strings.Map(func(r rune) rune {
 		if !isAlphanumeric(r) && !isVowelOf(last, r) && r != '+' && (spelled || !isPictograph(r)) { // Keep "C++" distinct from "C".
 			return -1
@@ -144,8 +145,12 @@ func nameLost(tx *entity.Tx, req *pb.TribeNameLostRequest) (*pb.TribeNameLostRes
 	if was.GetClaimed() != req.Name {
 		return &pb.TribeNameLostResponse{}, nil
 	}
-	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), conversation.Tribes.Edit(tx)
-	info.Visibility, info.JoinRule, t.NameLost = pb.Conversation_HIDDEN, pb.JoinRule_INVITED, true
+	old := conversation.Of(tx)
+	info := conversation.Info.Edit(tx)
+	t := conversation.Tribes.Edit(tx)
+	info.Visibility = pb.Conversation_HIDDEN
+	info.JoinRule = pb.JoinRule_INVITED
+	t.NameLost = true
 	freeName(tx, t) // A later claim of the same name may have succeeded.
 	conversation.Info.Put(tx, info)
 	conversation.Tribes.Put(tx, t)

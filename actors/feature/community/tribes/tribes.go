@@ -115,7 +115,8 @@ func create(tx *entity.Tx, req *pb.CreateTribeRequest) (*pb.CreateTribeResponse,
 func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) {
 	info, me, err := require(v)
 	if err != nil {
-		if info = conversation.Of(v); !shownToStranger(v, req.Link) {
+		info = conversation.Of(v)
+		if !shownToStranger(v, req.Link) {
 			return nil, err
 		}
 	}
@@ -130,7 +131,9 @@ func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) 
 		return resp, nil
 	}
 	resp.Role, resp.Rights, resp.Permissions = me.Role, conversation.RightsOf(v, me).List(), info.Permissions
-	resp.Large, resp.NameLost, resp.Announcement = info.Large, t.NameLost, info.Announcement
+	resp.Large = info.Large
+	resp.NameLost = t.NameLost
+	resp.Announcement = info.Announcement
 	return resp, nil
 }
 
@@ -205,7 +208,9 @@ func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
 
 // apply validates and stores the fields that are set in req.
 func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
-	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), conversation.Tribes.Edit(tx)
+	old := conversation.Of(tx)
+	info := conversation.Info.Edit(tx)
+	t := conversation.Tribes.Edit(tx)
 	if cmp.Or(req.Visibility, info.Visibility) != info.Visibility {
 		info.Visibility, info.JoinRule, t.NameLost = req.Visibility, defaultJoinRule(req.Visibility), false
 	}
@@ -305,7 +310,8 @@ func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
 		return err
 	}
 	me, _ := conversation.Member(tx, tx.Caller().User)
-	t.Cover, t.CoverBy = image.GetImage(), me.GetNumber()
+	t.Cover = image.GetImage()
+	t.CoverBy = me.GetNumber()
 	tx.Continue(&pb.ReserveFilesRequest{Cover: ref})
 	return nil
 }
@@ -313,7 +319,8 @@ func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
 func dropCover(tx *entity.Tx, t *pb.Tribe) {
 	if t.Cover != nil {
 		tx.Continue(&pb.ReserveFilesRequest{Cover: t.Cover.Media.Ref, Ended: true})
-		t.Cover, t.CoverBy = nil, 0
+		t.Cover = nil
+		t.CoverBy = 0
 	}
 }
 

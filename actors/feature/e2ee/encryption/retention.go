@@ -76,7 +76,9 @@ func erase(tx *entity.Tx, _ *pb.EraseCiphertextRequest) (*pb.EraseCiphertextResp
 // nextExpiry returns when the timer must fire for the first message after a seq, if there is one.
 func nextExpiry(tx *entity.Tx, after uint64, ttl time.Duration) (due time.Time, ok bool) {
 	tx.MessagesAfter(after, func(e *entity.Event) bool {
-		if due, ok = roundUp(tx.EventTime(e).Add(ttl)), true; isOlder(tx, e, ttl) {
+		due = roundUp(tx.EventTime(e).Add(ttl))
+		ok = true
+		if isOlder(tx, e, ttl) {
 			due = tx.Soon()
 		}
 		return false
@@ -128,7 +130,8 @@ func eraseBatch(tx *entity.Tx, batch []*entity.Event) (more bool) {
 	state := states.Edit(tx)
 	state.ErasedThrough = batch[len(batch)-1].Seq
 	states.Put(tx, state)
-	if more = len(batch) == batchSize; more {
+	more = len(batch) == batchSize
+	if more {
 		continueSoon(tx)
 	}
 	return more

@@ -33,7 +33,8 @@ func publish(tx *entity.Tx, req *pb.PublishKeysRequest) (*pb.PublishKeysResponse
 	if identity, ok := user.Identities.Get(tx); !ok || identity.MasterKey != req.MasterKey {
 		return nil, errIdentityChanged
 	}
-	key, device := pb.DeviceKeysKey{Address: req.Address}, tx.Caller().Device
+	key := pb.DeviceKeysKey{Address: req.Address}
+	device := tx.Caller().Device
 	old, known := addresses.Get(tx, key)
 	if old.GetDeviceId() != device { // A key store keeps its address when its device ID changes.
 		removeAddresses(tx, func(other *pb.DeviceKeys) bool { return other.DeviceId == device })
@@ -42,7 +43,9 @@ func publish(tx *entity.Tx, req *pb.PublishKeysRequest) (*pb.PublishKeysResponse
 		return nil, errTooManyAddresses.With(maxAddresses)
 	}
 	row := addresses.Edit(tx, key)
-	row.DeviceId, row.DeviceKeys, row.PublishedAt = device, req.DeviceKeys, today(tx)
+	row.DeviceId = device
+	row.DeviceKeys = req.DeviceKeys
+	row.PublishedAt = today(tx)
 	storePrekeys(tx, req, row)
 	if !proto.Equal(row, old) {
 		addresses.Put(tx, key, row)

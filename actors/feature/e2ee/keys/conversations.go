@@ -28,10 +28,12 @@ func announcePage(tx *entity.Tx, req *pb.AnnounceAddressesRequest) (*pb.Announce
 
 func announceAfter(tx *entity.Tx, after uint64) {
 	account, _ := user.Accounts.Get(tx)
-	req, told := currentAddresses(tx, account.GetUserId()), 0
+	req := currentAddresses(tx, account.GetUserId())
+	told := 0
 	for key := range encryptedDialogs.ScanAfter(tx, nil, pb.EncryptedDialogKey{Conversation: after}) {
 		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), req)
-		if told++; told == announcePageSize {
+		told++
+		if told == announcePageSize {
 			tx.TellAtAnonymous(nil, tx.Soon(), &pb.AnnounceAddressesRequest{After: key.Conversation})
 			return
 		}

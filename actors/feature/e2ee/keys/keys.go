@@ -120,12 +120,14 @@ func get(v *entity.View, req *pb.GetKeysRequest) (*pb.GetKeysResponse, error) {
 		}
 		asks[i] = &pb.LookupKeysRequest{UserId: id}
 	}
-	resp, size := &pb.GetKeysResponse{}, 0
+	resp := &pb.GetKeysResponse{}
+	size := 0
 	for _, a := range entity.AskAll[*pb.UserKeys](v, asks) {
 		if a.Err != nil {
 			return nil, a.Err
 		}
-		if size += entity.EncodedSize(a.Reply); size > entity.MaxPageBytes && len(resp.Users) > 0 {
+		size += entity.EncodedSize(a.Reply)
+		if size > entity.MaxPageBytes && len(resp.Users) > 0 {
 			break
 		}
 		resp.Users = append(resp.Users, a.Reply)
@@ -144,7 +146,8 @@ func keysOf(v entity.Viewer, id string) *pb.UserKeys {
 	if !ok || user.IsErased(v) || user.RequireKnown(v, id) != nil {
 		return keys
 	}
-	keys.MasterKey, keys.SelfSigningKey = identity.MasterKey, identity.SelfSigningKey
+	keys.MasterKey = identity.MasterKey
+	keys.SelfSigningKey = identity.SelfSigningKey
 	if v.Caller().User == id {
 		keys.UserSigningKey = identity.UserSigningKey
 	}

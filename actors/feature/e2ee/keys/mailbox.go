@@ -102,12 +102,14 @@ func read(v *entity.View, req *pb.ReadMailboxRequest) (*pb.ReadMailboxResponse, 
 	if err != nil {
 		return nil, err
 	}
-	resp, size := &pb.ReadMailboxResponse{OneTimeKeys: countOneTimeKeys(v, req.Address), HasFallbackKey: hasFallbackKey(row)}, 0
+	resp := &pb.ReadMailboxResponse{OneTimeKeys: countOneTimeKeys(v, req.Address), HasFallbackKey: hasFallbackKey(row)}
+	size := 0
 	box, _ := mailboxes.Get(v, pb.MailboxStateKey{Address: req.Address})
 	for key, e := range envelopes.ScanAfter(v, pb.EnvelopeByAddress(req.Address), pb.EnvelopeKey{Address: req.Address, Number: box.GetAcked()}) {
 		item := &pb.ReadMailboxResponse_Item{Number: key.Number, Body: e.Body, KeysOnly: e.KeysOnly, PassOnly: e.PassOnly}
 		size += entity.EncodedSize(item)
-		if resp.More = len(resp.Envelopes) == envelopePage || size > entity.MaxPageBytes && len(resp.Envelopes) > 0; resp.More {
+		resp.More = len(resp.Envelopes) == envelopePage || size > entity.MaxPageBytes && len(resp.Envelopes) > 0
+		if resp.More {
 			break
 		}
 		resp.Envelopes = append(resp.Envelopes, item)
@@ -135,7 +137,8 @@ func deleteOldest(tx *entity.Tx, address string, match func(number uint64, e *pb
 			break
 		}
 		envelopes.Delete(tx, next)
-		box.Acked, box.Bytes = next.Number, box.Bytes-uint64(len(e.Body))
+		box.Acked = next.Number
+		box.Bytes = box.Bytes - uint64(len(e.Body))
 	}
 	if !isCrowded(box) {
 		box.Shares = nil
@@ -164,7 +167,8 @@ func checkMailboxes(v *entity.View, report func(sentence string)) {
 	for key, box := range mailboxes.Scan(v, nil) {
 		var count, size uint64
 		for _, e := range envelopes.Scan(v, pb.EnvelopeByAddress(key.Address)) {
-			count, size = count+1, size+uint64(len(e.Body))
+			count = count + 1
+			size = size + uint64(len(e.Body))
 		}
 		if count != box.Last-box.Acked || size != box.Bytes || addressOf(v, key.Address) == nil {
 			report(fmt.Sprintf("a mailbox has %d envelopes of %d bytes, which does not match its state or has no address", count, size))

@@ -42,7 +42,8 @@ func takeShare(tx *entity.Tx, req *pb.DeliverEnvelopesRequest, address string, b
 	}
 	whole := limiter.Share{Held: loadOf(box), Room: max(0, maxMailboxBytes-loadOf(box))}
 	sender := shareTag(tx, address, "user "+tx.Caller().User)
-	tags, held := []uint32{sender}, heldBy(box, sender)
+	tags := []uint32{sender}
+	held := heldBy(box, sender)
 	room := whole.Divide(held, limiter.Quarter).Room
 	if name := groupOf(tx, req); name != "" {
 		tag := shareTag(tx, address, name)

@@ -46,7 +46,8 @@ func validatePrekey(field string, k *pb.Prekey) error {
 func storePrekeys(tx *entity.Tx, req *pb.PublishKeysRequest, row *pb.DeviceKeys) {
 	dropRestoredKeys(tx, req.Address, row)
 	if req.FallbackKey != nil && !proto.Equal(req.FallbackKey, row.FallbackKey) {
-		row.FallbackKey, row.FallbackClaimed = req.FallbackKey, false
+		row.FallbackKey = req.FallbackKey
+		row.FallbackClaimed = false
 	}
 	if len(req.OneTimeKeys) == 0 {
 		return
@@ -54,7 +55,8 @@ func storePrekeys(tx *entity.Tx, req *pb.PublishKeysRequest, row *pb.DeviceKeys)
 	var stored []pb.OneTimeKeyKey
 	last := pb.OneTimeKeyKey{Address: req.Address}
 	for key := range oneTimeKeys.Scan(tx, pb.OneTimeKeyByAddress(req.Address)) {
-		stored, last = append(stored, key), key
+		stored = append(stored, key)
+		last = key
 	}
 	previous := row.LastUpload
 	row.LastUpload = nil

@@ -94,7 +94,8 @@ func deleteItem(tx *entity.Tx, req *pb.DeleteVaultItemRequest) (*pb.DeleteVaultI
 }
 
 func expire(tx *entity.Tx, req *pb.ExpireVaultItemRequest) (*pb.ExpireVaultItemResponse, error) {
-	key, now := pb.VaultItemKey{Name: req.Name}, tx.Now().UnixMilli()
+	key := pb.VaultItemKey{Name: req.Name}
+	now := tx.Now().UnixMilli()
 	switch item := items.Edit(tx, key); {
 	case item.ExpiresAt == 0:
 	case item.ExpiresAt <= now:
@@ -102,7 +103,8 @@ func expire(tx *entity.Tx, req *pb.ExpireVaultItemRequest) (*pb.ExpireVaultItemR
 		tx.EmitAnonymous(&pb.VaultChanged{})
 	default: // The timer fired early, because the clock was set back.
 		ahead := max(0, item.UpdatedAt-now)
-		item.UpdatedAt, item.ExpiresAt = item.UpdatedAt-ahead, item.ExpiresAt-ahead
+		item.UpdatedAt = item.UpdatedAt - ahead
+		item.ExpiresAt = item.ExpiresAt - ahead
 		store(tx, key, item)
 	}
 	return &pb.ExpireVaultItemResponse{}, nil

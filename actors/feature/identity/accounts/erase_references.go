@@ -64,7 +64,8 @@ func scrubNames(tx *entity.Tx, from, through uint64) uint64 {
 	var bodies []entity.Message
 	tx.Events(from, through, false, func(e *entity.Event) bool {
 		if body := withoutName(e); body != nil {
-			seqs, bodies = append(seqs, e.Seq), append(bodies, body)
+			seqs = append(seqs, e.Seq)
+			bodies = append(bodies, body)
 		}
 		if len(seqs) == conversation.RevokeBatch {
 			through = e.Seq

@@ -36,7 +36,8 @@ const holdPollInterval = time.Second
 func waitForHold(tx *entity.Tx) {
 	account := user.Accounts.Edit(tx)
 	if !account.ErasureQueued {
-		account.ErasureQueued, account.LeavesAt = true, tx.Now().UnixMilli()
+		account.ErasureQueued = true
+		account.LeavesAt = tx.Now().UnixMilli()
 		user.Accounts.Put(tx, account)
 		tx.Emit(&pb.UserRestricted{})
 	}
@@ -49,7 +50,8 @@ const afterAll = "\xFF"
 // erasePage notifies the next batch of related entities of the erasure. After the last batch, it adds the
 // user to the erasure list, and only then deletes the user's own rows.
 func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccountPageResponse, error) {
-	resp, account := &pb.EraseAccountPageResponse{}, user.Accounts.Edit(tx)
+	resp := &pb.EraseAccountPageResponse{}
+	account := user.Accounts.Edit(tx)
 	if account.ErasedAt == 0 || account.Done {
 		return resp, nil
 	}
@@ -76,9 +78,11 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 		return resp, nil
 	}
 	user.SignedOut.Put(tx, &pb.SignedOut{OthersThrough: dead.GetOthersThrough()}) // Keep old tokens invalid if the user ID is reused.
-	account.Done, account.ClaimedAt = true, 0
+	account.Done = true
+	account.ClaimedAt = 0
 	if !recorded.Followed {
-		account.ErasedId, account.ErasedSeq = "", 0
+		account.ErasedId = ""
+		account.ErasedSeq = 0
 	}
 	user.Accounts.Put(tx, account)
 	tx.TellAt(nil, time.UnixMilli(account.FreeAt), &pb.ReleaseUserIdRequest{})

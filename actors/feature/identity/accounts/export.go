@@ -92,7 +92,8 @@ func activeExport(v entity.Viewer, last *pb.RequestedExport) *pb.ExportTimes {
 
 // nextExportAt returns when the export cooldown ends in Unix milliseconds, or 0 if it has ended.
 func nextExportAt(v entity.Viewer, last *pb.RequestedExport) int64 {
-	now, again := v.MaxNow().UnixMilli(), last.GetAskedAt()+exportCooldown.Of(v).Milliseconds()
+	now := v.MaxNow().UnixMilli()
+	again := last.GetAskedAt() + exportCooldown.Of(v).Milliseconds()
 	if last == nil || now >= again || last.AskedAt > now { // A request in the future means the clock was ahead.
 		return 0
 	}

@@ -89,7 +89,8 @@ func recordUse(tx *entity.Tx, req *pb.RecordUseRequest) (*pb.RecordUseResponse, 
 // recordAutomatedUse prevents the deletion of an account that only software uses, such as the app's backend. It
 // leaves UsedAt unchanged, because such a call does not prove that the user still has their phone number.
 func recordAutomatedUse[M entity.Message](tx *entity.Tx, _ M) error {
-	account, today := user.Accounts.Edit(tx), tx.Now().Truncate(day).UnixMilli()
+	account := user.Accounts.Edit(tx)
+	today := tx.Now().Truncate(day).UnixMilli()
 	if account.CreatedAt != 0 && account.ErasedAt == 0 && account.ActedAt != today {
 		account.ActedAt, account.IdleSince = today, 0
 		user.Accounts.Put(tx, account)
@@ -104,7 +105,8 @@ func onUserCreated(tx *entity.Tx, _ *pb.UserCreated) error {
 
 // touch marks the account as used today and resets its inactivity timer.
 func touch(tx *entity.Tx, account *pb.Account) {
-	account.UsedAt, account.IdleSince = tx.Now().Truncate(day).UnixMilli(), 0
+	account.UsedAt = tx.Now().Truncate(day).UnixMilli()
+	account.IdleSince = 0
 	user.Accounts.Put(tx, account)
 	if kept := idleTTL(tx, account); kept != policy.Unlimited {
 		tx.TellAt(nil, tx.Now().Add(kept-idleWarnings(kept)[0]), &pb.ExpireIdleRequest{})
@@ -124,16 +126,19 @@ func applyIdlePolicy(tx *entity.Tx) {
 // warning, so downtime postpones the deletion instead of skipping warnings. It recomputes the deadline, because the
 // timer may fire early and the policy or clock may have changed.
 func expireIdle(tx *entity.Tx, req *pb.ExpireIdleRequest) (*pb.ExpireIdleResponse, error) {
-	resp, account := &pb.ExpireIdleResponse{}, user.Accounts.Edit(tx)
+	resp := &pb.ExpireIdleResponse{}
+	account := user.Accounts.Edit(tx)
 	kept := idleTTL(tx, account)
 	if account.CreatedAt == 0 || kept == policy.Unlimited {
 		return resp, nil
 	}
-	now, warned := tx.Now(), time.UnixMilli(account.IdleSince)
+	now := tx.Now()
+	warned := time.UnixMilli(account.IdleSince)
 	left := append(idleWarnings(kept), 0) // The time left at each warning, and at the deletion.
 	due := time.UnixMilli(max(account.UsedAt, account.ActedAt)).Add(kept - left[0])
 	if now.Before(due) || account.IdleSince == 0 || warned.After(now) || warned.Before(tx.RestoredAt()) { // A restore may have lost recent activity.
-		account.IdleSince, account.IdleWarnings = 0, 0
+		account.IdleSince = 0
+		account.IdleWarnings = 0
 	}
 	sent := int(account.IdleWarnings)
 	if sent > 0 {

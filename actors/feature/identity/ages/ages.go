@@ -118,12 +118,15 @@ func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.BirthDate == 0 {
 		return nil
 	}
-	year, month, day := int(req.BirthDate/10000), time.Month(req.BirthDate/100%100), int(req.BirthDate%100)
+	year := int(req.BirthDate / 10000)
+	month := time.Month(req.BirthDate / 100 % 100)
+	day := int(req.BirthDate % 100)
 	born := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
 	age := bandOf(tx, born, user.MinAge.Of(tx))
 	known, _ := user.Ages.Get(tx)
 	if !user.AskAge.Of(tx) {
-		if age = bandOf(tx, born, 0); age.RefusedUntil != 0 || age.Band == pb.AgeBand_ADULT && known == nil {
+		age = bandOf(tx, born, 0)
+		if age.RefusedUntil != 0 || age.Band == pb.AgeBand_ADULT && known == nil {
 			return nil
 		}
 	}
@@ -162,7 +165,8 @@ func set(tx *entity.Tx, age *pb.Age) {
 	if old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
 		return
 	}
-	age.Corrected, age.AdultSince = age.Corrected || old.GetCorrected(), old.GetAdultSince()
+	age.Corrected = age.Corrected || old.GetCorrected()
+	age.AdultSince = old.GetAdultSince()
 	if user.IsMinor(tx) && age.Band == pb.AgeBand_ADULT {
 		age.AdultSince = tx.Now().UnixMilli()
 	}

@@ -123,9 +123,15 @@ func storeDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest, extra bool) bool {
 		})
 	}
 	if known {
-		row.AddedAt, row.IssuedAt, row.Login, row.City = old.AddedAt, max(old.IssuedAt, row.IssuedAt), old.Login, old.City
+		row.AddedAt = old.AddedAt
+		row.IssuedAt = max(old.IssuedAt, row.IssuedAt)
+		row.Login = old.Login
+		row.City = old.City
 		if !isDescribed(row) { // Requests over HTTP do not describe the device.
-			row.Model, row.Os, row.Sdk, row.App = old.Model, old.Os, old.Sdk, old.App
+			row.Model = old.Model
+			row.Os = old.Os
+			row.Sdk = old.Sdk
+			row.App = old.App
 			row.NetworkType, row.Carrier = user.AllowedNetwork(tx, old.NetworkType, old.Carrier)
 		}
 		if !proto.Equal(row, old) {

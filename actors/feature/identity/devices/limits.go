@@ -28,7 +28,8 @@ var (
 // instead.
 func evictForDevice(tx *entity.Tx, os string) (extra bool, err error) {
 	mine, listed := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
-	kind, placed := platform(cmp.Or(os, mine.GetOs())), listed && !mine.Extra
+	kind := platform(cmp.Or(os, mine.GetOs()))
+	placed := listed && !mine.Extra
 	if most := maxPerPlatform.Of(tx); most != 0 && kind != "" && !(placed && kind == platform(mine.Os)) {
 		for _, id := range evictionCandidates(tx, most, kind) {
 			if refuseNewest.Of(tx) && kind != platform(mine.GetOs()) {

@@ -25,7 +25,8 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	dead, me := user.SignedOut.Edit(tx), tx.Caller().Device
+	dead := user.SignedOut.Edit(tx)
+	me := tx.Caller().Device
 	if tx.Caller().Key() == "" && user.RevokedThrough(dead, me) != 0 && !user.Devices.Has(tx, pb.DeviceKey{Device: me}) {
 		return nil, user.ErrNotSignedIn // The caller is signed out, but its connection was still open.
 	}
@@ -61,8 +62,10 @@ func requireUnrevoked(tx *entity.Tx, issued int64) error {
 	if !ok {
 		return nil
 	}
-	me, now := tx.Caller().Device, tx.Now().Unix()
-	leeway, life := int64(entity.TokenLeeway.Of(tx)/time.Second), int64(entity.TokenMaxTTL.Of(tx)/time.Second)
+	me := tx.Caller().Device
+	now := tx.Now().Unix()
+	leeway := int64(entity.TokenLeeway.Of(tx) / time.Second)
+	life := int64(entity.TokenMaxTTL.Of(tx) / time.Second)
 	switch last := user.RevokedThrough(dead, me); {
 	case last == 0 || issued > last:
 		return nil

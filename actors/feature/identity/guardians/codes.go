@@ -30,7 +30,8 @@ func invite(tx *entity.Tx, req *pb.InviteGuardianRequest) (*pb.InviteGuardianRes
 	if !user.NeedsGuardian(tx) {
 		return nil, errGuardianNotRequired
 	}
-	me, expires := tx.Caller(), validUntil(tx)
+	me := tx.Caller()
+	expires := validUntil(tx)
 	renews := req.Renew || expires == 0
 	if renews {
 		expires = max(tx.Now().Add(codeTTL).UnixMilli(), expires+1)
@@ -57,7 +58,8 @@ func validUntil(v entity.Viewer) int64 {
 // useCode deletes the user's code if its expiry time matches, and reports whether it did.
 func useCode(tx *entity.Tx, expires int64) bool {
 	row, ok := ownCode.Get(tx)
-	if ok = ok && row.ExpiresAt == expires; ok {
+	ok = ok && row.ExpiresAt == expires
+	if ok {
 		ownCode.Delete(tx)
 	}
 	return ok

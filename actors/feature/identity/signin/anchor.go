@@ -93,8 +93,10 @@ func beforeAdding(tx *entity.Tx, c *pb.Credential) {
 	switch {
 	case c.Method == pb.Credential_SECOND_PASSWORD && (old == nil || tx.Caller().Key() != ""):
 		own := user.Credentials.Edit(tx)
-		own.LockedAt, own.LockedBy = tx.Now().UnixMilli(), tx.Caller().Device
-		if own.GuardsFrom = own.LockedAt + reclaimWindow.Of(tx).Milliseconds(); tx.Caller().Key() != "" {
+		own.LockedAt = tx.Now().UnixMilli()
+		own.LockedBy = tx.Caller().Device
+		own.GuardsFrom = own.LockedAt + reclaimWindow.Of(tx).Milliseconds()
+		if tx.Caller().Key() != "" {
 			own.GuardsFrom = 0
 		}
 		user.Credentials.Put(tx, own)

@@ -66,10 +66,13 @@ func codeBackoff(unanswered int, pause time.Duration) time.Duration {
 
 func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse, error) {
 	most, window, pause := attemptLimits(tx, req.Method)
-	row, me := attempts.Edit(tx), binary.BigEndian.Uint64(tx.KeyedHash("attempt", req.Name, tx.Caller().Device))
+	row := attempts.Edit(tx)
+	me := binary.BigEndian.Uint64(tx.KeyedHash("attempt", req.Name, tx.Caller().Device))
 	row.Attempts = slices.DeleteFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return !within(tx, a.At, window) })
 	isKnown := req.Known && len(row.Attempts) < maxAttempts
-	counted, unanswered, last := 0, 0, int64(0)
+	counted := 0
+	unanswered := 0
+	last := int64(0)
 	for _, a := range row.Attempts {
 		if a.LongCode {
 			continue
@@ -78,7 +81,9 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 			counted++
 		}
 		if a.Device == me {
-			if unanswered, last = unanswered+1, a.At; a.Answered {
+			unanswered = unanswered + 1
+			last = a.At
+			if a.Answered {
 				unanswered = 0
 			}
 		}
@@ -99,13 +104,15 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 
 // beginLong returns the ID of the current long code, creating one if needed.
 func beginLong(tx *entity.Tx, row *pb.Attempts, id uint64) (*pb.BeginAttemptResponse, error) {
-	sent, last := 0, int64(0)
+	sent := 0
+	last := int64(0)
 	for _, a := range row.Attempts {
 		if a.LongCode && !a.Answered && within(tx, a.At, longCodeTTL) {
 			return &pb.BeginAttemptResponse{LongId: a.Id}, nil
 		}
 		if a.LongCode {
-			sent, last = sent+1, a.At
+			sent = sent + 1
+			last = a.At
 		}
 	}
 	if sent >= maxLongCodes && within(tx, last, longCodePause) {
@@ -119,12 +126,14 @@ func beginLong(tx *entity.Tx, row *pb.Attempts, id uint64) (*pb.BeginAttemptResp
 
 // try records a guess. A wrong guess is not an error, because a failed command could not store it.
 func try(tx *entity.Tx, req *pb.TryCodeRequest) (*pb.TryCodeResponse, error) {
-	row, resp := attempts.Edit(tx), &pb.TryCodeResponse{}
+	row := attempts.Edit(tx)
+	resp := &pb.TryCodeResponse{}
 	switch i := slices.IndexFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return a.Id == req.Id }); {
 	case i < 0 || row.Attempts[i].WrongTries >= maxTries:
 		return nil, errCodeExpired
 	case req.Right:
-		resp.First, row.Attempts[i].Answered = !row.Attempts[i].Answered, true
+		resp.First = !row.Attempts[i].Answered
+		row.Attempts[i].Answered = true
 		if row.Attempts[i].LongCode { // Flag the sign-in as unusual, because a reused code skips the SIM swap check.
 			resp.WrongTries = manyTries
 		}

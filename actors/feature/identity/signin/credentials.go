@@ -60,7 +60,8 @@ func item(c *pb.Credential) *pb.CredentialItem {
 }
 
 func storeCredential(tx *entity.Tx, req *pb.StoreCredentialRequest) (*pb.StoreCredentialResponse, error) {
-	c, resp := req.Proved.Credential, &pb.StoreCredentialResponse{}
+	c := req.Proved.Credential
+	resp := &pb.StoreCredentialResponse{}
 	allowed := requireConfirmed
 	if req.Present && (c.Method == pb.Credential_OTHER_DEVICE || replacesOnlyMethod(tx, req)) {
 		allowed = requireTrusted
@@ -132,7 +133,9 @@ func allowsMultiple(way pb.Credential_Method) bool {
 // by age: a replacement inherits its predecessor's ID, and a restored recovery credential gets its
 // original ID back.
 func add(tx *entity.Tx, c *pb.Credential, replaces string) {
-	own, what, back := user.Credentials.Edit(tx), pb.SecurityEntry_CREDENTIAL_ADDED, formerAnchor(tx).GetCredential()
+	own := user.Credentials.Edit(tx)
+	what := pb.SecurityEntry_CREDENTIAL_ADDED
+	back := formerAnchor(tx).GetCredential()
 	old := pb.FindCredential(own.Credentials, c.Method, "")
 	if old != nil && !allowsMultiple(c.Method) {
 		unlist(tx, own, old)
@@ -144,7 +147,9 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 	} else {
 		own.LastId++
 		c = c.CloneVT()
-		if c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli(); old != nil && !allowsMultiple(c.Method) {
+		c.Id = own.LastId
+		c.AddedAt = tx.Now().UnixMilli()
+		if old != nil && !allowsMultiple(c.Method) {
 			c.Id = old.Id
 		}
 		if mine, _ := user.KnownDevices.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
@@ -178,7 +183,8 @@ func unlist(tx *entity.Tx, own *pb.OwnCredentials, c *pb.Credential) {
 	}
 	own.Credentials = slices.DeleteFunc(own.Credentials, func(other *pb.Credential) bool { return other.Id == c.Id })
 	if c.Method == pb.Credential_SECOND_PASSWORD || c.Method == pb.Credential_PHONE && own.NumberOnly {
-		own.ResetAt, own.NumberOnly = 0, false
+		own.ResetAt = 0
+		own.NumberOnly = false
 	}
 	if c.Method.Leads() {
 		account, _ := user.Accounts.Get(tx)

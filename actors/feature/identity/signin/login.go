@@ -77,7 +77,8 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 	created := req.Create && !user.Credentials.Edit(tx).SignedIn
 	with := anchor(tx)
 	anchored := same(with, req.First.Credential)
-	takes, away := req.Reclaim && anchored, !owns(tx, req.First)
+	takes := req.Reclaim && anchored
+	away := !owns(tx, req.First)
 	if away && (!takes || formerAnchor(tx) == nil) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
 		return nil, errProofAlreadyUsed
 	}
@@ -94,7 +95,8 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 	if away {
 		add(tx, with, req.Replaces)
 	}
-	if recordSignIn(tx, req); takes {
+	recordSignIn(tx, req)
+	if takes {
 		if err := beginReclaim(tx, with, unlocks); err != nil {
 			return nil, err
 		}
@@ -108,7 +110,8 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 // two factors. If the phone number may have been reassigned, the response contains no account details. If
 // unlocks is set, the second password is skipped.
 func missingFactor(tx *entity.Tx, req *pb.SignInDeviceRequest, unlocks bool) *pb.SignInDeviceResponse {
-	password, recycled := user.Credential(tx, pb.Credential_SECOND_PASSWORD), numberOnly(tx, req.First) && dormant(tx)
+	password := user.Credential(tx, pb.Credential_SECOND_PASSWORD)
+	recycled := numberOnly(tx, req.First) && dormant(tx)
 	if unlocks {
 		password = nil
 	}
@@ -155,7 +158,8 @@ func owns(v entity.Viewer, p *pb.VerifiedProof) bool {
 // consumeProof marks a proof as used, and rejects replays. It also rejects a passkey whose signature
 // counter has not increased, which indicates a cloned key.
 func consumeProof(tx *entity.Tx, p *pb.VerifiedProof) error {
-	lately, device := 0, fmt.Sprintf("%x", tx.KeyedHash("proofs", p.Credential.Name)[:8])
+	lately := 0
+	device := fmt.Sprintf("%x", tx.KeyedHash("proofs", p.Credential.Name)[:8])
 	if isTrustedDevice(tx) || tx.Caller().Key() != "" {
 		device = tx.Caller().Device
 	}
@@ -207,13 +211,16 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 // issue stores the device's login, and returns the issue time for its access token in Unix milliseconds.
 // That time is later than the revocation cutoff, even if the device was signed out within the same second.
 func issue(tx *entity.Tx, login *pb.Login, city string) int64 {
-	key, now := pb.DeviceKey(thisDevice(tx)), tx.Now().Unix()
+	key := pb.DeviceKey(thisDevice(tx))
+	now := tx.Now().Unix()
 	device := user.Devices.Edit(tx, key)
 	dead, _ := user.SignedOut.Get(tx)
 	if last := user.RevokedThrough(dead, key.Device); last >= now && last < now+int64(entity.TokenLeeway.Of(tx)/time.Second) {
 		now, device.IssuedAt = last+1, last+1
 	}
-	device.Login, device.City, device.ConnectedAt = login, city, tx.Now().Truncate(user.ConnectedAtPrecision).UnixMilli()
+	device.Login = login
+	device.City = city
+	device.ConnectedAt = tx.Now().Truncate(user.ConnectedAtPrecision).UnixMilli()
 	user.Devices.Put(tx, key, device)
 	return time.Unix(now, 0).UnixMilli()
 }

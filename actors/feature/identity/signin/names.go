@@ -35,7 +35,8 @@ func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, er
 	resp := &pb.NameHolderResponse{UserId: row.GetUserId(), Reserved: row.GetReservedUntil() != 0}
 	if barred, ok := bars.Get(v); ok && within(v, barred.At, erasedSuspensionTTL.Of(v)) {
 		until := barred.At + erasedSuspensionTTL.Of(v).Milliseconds()
-		if until = min(until, cmp.Or(barred.Until, until)); until > v.Now().UnixMilli() {
+		until = min(until, cmp.Or(barred.Until, until))
+		if until > v.Now().UnixMilli() {
 			resp.BarredUntil = until
 		}
 	}
@@ -68,7 +69,8 @@ func identify(tx *entity.Tx, req *pb.IdentifyLoginRequest) (*pb.NameHolderRespon
 // claim assigns a login name. If two users claim it, the loser is told to remove the credential. An
 // existing account wins over a reservation.
 func claim(tx *entity.Tx, req *pb.ClaimLoginNameRequest) (*pb.ClaimLoginNameResponse, error) {
-	me, lost := tx.Person(cmp.Or(req.UserId, tx.Caller().User)), &pb.LoginNameLostRequest{Name: req.Name}
+	me := tx.Person(cmp.Or(req.UserId, tx.Caller().User))
+	lost := &pb.LoginNameLostRequest{Name: req.Name}
 	switch old, held := holders.Get(tx); {
 	case !held, old.UserId == me.User && !req.Reserve:
 	case old.UserId != me.User && (old.UserId == req.Replaces || old.ReservedUntil != 0 && !req.Reserve):

@@ -63,7 +63,8 @@ func replacesOnlyMethod(tx *entity.Tx, req *pb.StoreCredentialRequest) bool {
 func beginNewNumber(tx *entity.Tx, req *pb.StoreCredentialRequest) {
 	end, _ := tx.WaitUntil(tx.MaxNow().Add(numberDelay.Of(tx)), numberDelay.Of(tx), &pb.TakeNewNumberRequest{})
 	c := req.Proved.Credential.CloneVT()
-	c.AddedAt, c.AddedBy = end.UnixMilli(), tx.Caller().Device
+	c.AddedAt = end.UnixMilli()
+	c.AddedBy = tx.Caller().Device
 	newNumbers.Put(tx, &pb.NewNumber{Credential: c})
 	changed(tx, user.Credentials.Edit(tx), pb.Credential_PHONE, pb.SecurityEntry_RESET_ASKED)
 }
@@ -97,7 +98,8 @@ func dropNewNumber(tx *entity.Tx) {
 // takeNewNumber completes a pending number change, or cancels it if another account now uses the new
 // number. It reschedules itself if the timer fires early.
 func takeNewNumber(tx *entity.Tx, req *pb.TakeNewNumberRequest) (*pb.TakeNewNumberResponse, error) {
-	resp, row := &pb.TakeNewNumberResponse{}, newNumbers.Edit(tx)
+	resp := &pb.TakeNewNumberResponse{}
+	row := newNumbers.Edit(tx)
 	if row.Credential == nil {
 		return resp, nil
 	}

@@ -51,7 +51,8 @@ func cancelPendingChanges(tx *entity.Tx) {
 // scheduleReclaim reports whether the recovery is due. If not, it stores the row and sets its timer.
 func scheduleReclaim(tx *entity.Tx, row *pb.Reclaim) (over bool) {
 	end, over := tx.WaitUntil(time.UnixMilli(row.At), probation.Of(tx), &pb.FinishReclaimRequest{})
-	if row.At = end.UnixMilli(); !over {
+	row.At = end.UnixMilli()
+	if !over {
 		reclaims.Put(tx, row)
 	}
 	return over
@@ -82,7 +83,8 @@ func reclaimAccount(tx *entity.Tx, row *pb.Reclaim) {
 		user.KnownDevices.Delete(tx, key)
 	}
 	own := user.Credentials.Edit(tx)
-	own.ReclaimedAt, own.ReclaimedBy = tx.Now().UnixMilli(), tx.Caller().Device
+	own.ReclaimedAt = tx.Now().UnixMilli()
+	own.ReclaimedBy = tx.Caller().Device
 	changed(tx, own, row.Credential.Method, pb.SecurityEntry_RECLAIMED)
 }
 

@@ -47,7 +47,8 @@ func reminded(v entity.Viewer, key pb.KnownDeviceKey, device *pb.KnownDevice) bo
 // also be the attacker's, so the reminder is dismissed only there.
 func endReminder(tx *entity.Tx, device *pb.KnownDevice) {
 	if mine, _ := user.KnownDevices.Get(tx, thisDevice(tx)); mine.GetReminder() == nil {
-		device.Reminder, device.AcceptedBy = nil, nil
+		device.Reminder = nil
+		device.AcceptedBy = nil
 		return
 	}
 	device.AcceptedBy = slices.DeleteFunc(device.AcceptedBy, func(id string) bool { return !user.KnownDevices.Has(tx, pb.KnownDeviceKey{Device: id}) })

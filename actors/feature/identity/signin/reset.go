@@ -49,14 +49,16 @@ func beginReset(tx *entity.Tx, numberOnly bool) *pb.OwnCredentials {
 		return own
 	}
 	end, _ := tx.WaitUntil(tx.MaxNow().Add(resetDelay.Of(tx)), resetDelay.Of(tx), &pb.EndResetRequest{})
-	own.ResetAt, own.NumberOnly = end.UnixMilli(), numberOnly
+	own.ResetAt = end.UnixMilli()
+	own.NumberOnly = numberOnly
 	changed(tx, own, pb.Credential_SECOND_PASSWORD, pb.SecurityEntry_RESET_ASKED)
 	return own
 }
 
 func stopReset(tx *entity.Tx) {
 	if own := user.Credentials.Edit(tx); own.ResetAt != 0 {
-		own.ResetAt, own.NumberOnly = 0, false
+		own.ResetAt = 0
+		own.NumberOnly = false
 		tx.CancelTimer(nil, &pb.EndResetRequest{})
 		changed(tx, own, pb.Credential_SECOND_PASSWORD, pb.SecurityEntry_RESET_STOPPED)
 	}

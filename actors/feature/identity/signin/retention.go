@@ -24,8 +24,10 @@ func expireSignIns(tx *entity.Tx) time.Time {
 		if ttl.isExpired(d.ConfirmedAt) {
 			d.ConfirmedAt = min(d.ConfirmedAt, 1) // Zero would mean that the device never authenticated.
 		}
-		if ttl.clear(&d.SeenAt, &d.NumberConfirmedAt, &d.TrustedAt); d.SeenAt == 0 {
-			d.Network, d.Region = "", nil
+		ttl.clear(&d.SeenAt, &d.NumberConfirmedAt, &d.TrustedAt)
+		if d.SeenAt == 0 {
+			d.Network = ""
+			d.Region = nil
 		}
 		d.Unusual, d.Reminder = ttl.trimWarning(d.Unusual), ttl.trimWarning(d.Reminder)
 		if !proto.Equal(d, old) {
@@ -37,7 +39,8 @@ func expireSignIns(tx *entity.Tx) time.Time {
 		if known, _ := user.KnownDevices.Get(tx, pb.KnownDeviceKey(key)); known.GetSeenAt() == 0 {
 			d.City = ""
 		}
-		if ttl.clear(&d.AddedAt); !proto.Equal(d, old) {
+		ttl.clear(&d.AddedAt)
+		if !proto.Equal(d, old) {
 			user.Devices.Put(tx, key, d)
 		}
 	}
@@ -79,7 +82,8 @@ func (ttl *ttlChecker) rankOldDevices() map[int64]int64 {
 		}
 	}
 	slices.Sort(times)
-	ranks, rank := map[int64]int64{}, int64(0)
+	ranks := map[int64]int64{}
+	rank := int64(0)
 	for _, at := range slices.Compact(times) {
 		rank++
 		for _, c := range listed(ttl.tx) {

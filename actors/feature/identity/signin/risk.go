@@ -19,7 +19,9 @@ const (
 
 // riskSignals returns the risk factors of a sign-in on a new device.
 func riskSignals(tx *entity.Tx, req *pb.SignInDeviceRequest) (all []pb.SecurityEntry_Risk) {
-	usualNetwork, tooFar, lately := false, false, 0
+	usualNetwork := false
+	tooFar := false
+	lately := 0
 	for _, d := range user.KnownDevices.Scan(tx, nil) {
 		if !user.OnProbation(tx, d) {
 			usualNetwork = usualNetwork || d.Network == req.Network

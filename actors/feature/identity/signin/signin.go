@@ -105,13 +105,16 @@ func log(v *entity.View, req *pb.SecurityLogRequest) (*pb.SecurityLogResponse, e
 	if last != 0 {
 		before = pb.SecurityEntryKey{Hour: entity.Hour(time.UnixMilli(int64(last))), Number: last}
 	}
-	resp, bytes := &pb.SecurityLogResponse{}, 0
+	resp := &pb.SecurityLogResponse{}
+	bytes := 0
 	for key, e := range user.SecurityLog.ScanBefore(v, before) {
-		if bytes += entity.EncodedSize(e); (len(resp.Entries) >= limit || bytes > entity.MaxPageBytes) && key.Number != last {
+		bytes += entity.EncodedSize(e)
+		if (len(resp.Entries) >= limit || bytes > entity.MaxPageBytes) && key.Number != last {
 			resp.Cursor = entity.Cursor(last)
 			break
 		}
-		last, resp.Entries = key.Number, append(resp.Entries, e)
+		last = key.Number
+		resp.Entries = append(resp.Entries, e)
 	}
 	return resp, nil
 }

@@ -61,13 +61,15 @@ func distrust(tx *entity.Tx) {
 // recordSignIn logs a sign-in and decides whether the device goes on probation. Signing in again ends a
 // probation only with two factors.
 func recordSignIn(tx *entity.Tx, req *pb.SignInDeviceRequest) {
-	way, device := req.First.Credential.Method, user.KnownDevices.Edit(tx, thisDevice(tx))
+	way := req.First.Credential.Method
+	device := user.KnownDevices.Edit(tx, thisDevice(tx))
 	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Method: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network, City: req.City}
 	entry.NetworkType, entry.Carrier = user.AllowedNetwork(tx, req.NetworkType, req.Carrier)
 	switch own := user.Credentials.Edit(tx); {
 	case device.UsedAt != 0:
 	case way == pb.Credential_OTHER_DEVICE:
-		entry.Risks, device.ApprovedBy = []pb.SecurityEntry_Risk{pb.SecurityEntry_NEW_DEVICE}, user.Credential(tx, way).Verifier
+		entry.Risks = []pb.SecurityEntry_Risk{pb.SecurityEntry_NEW_DEVICE}
+		device.ApprovedBy = user.Credential(tx, way).Verifier
 	case own.SignedIn || req.First.NewSimCard || hasOlderDevice(tx, tx.Now().UnixMilli()):
 		entry.Risks = riskSignals(tx, req)
 	}
@@ -85,7 +87,9 @@ func recordSignIn(tx *entity.Tx, req *pb.SignInDeviceRequest) {
 	if way != pb.Credential_OTHER_DEVICE && !tooWeak(tx, req.First) || req.Second != nil && !tooWeak(tx, req.Second) {
 		device.ConfirmedAt = tx.Now().UnixMilli()
 	}
-	device.Network, device.Region, device.SeenAt = req.Network, req.Region, tx.Now().UnixMilli()
+	device.Network = req.Network
+	device.Region = req.Region
+	device.SeenAt = tx.Now().UnixMilli()
 	if user.OnProbation(tx, device) {
 		evictProbationary(tx)
 	}
@@ -115,7 +119,8 @@ func forgetFormer(tx *entity.Tx) {
 	rank := map[pb.KnownDeviceKey]int64{}
 	for key, d := range user.KnownDevices.Scan(tx, nil) {
 		if !user.Devices.Has(tx, pb.DeviceKey(key)) {
-			if former = append(former, key); d.Unusual == nil {
+			former = append(former, key)
+			if d.Unusual == nil {
 				rank[key] = d.UsedAt
 			}
 		}
@@ -173,7 +178,8 @@ func requireConfirmed(v entity.Viewer) error {
 }
 
 func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginResponse, error) {
-	err, twoSteps := requireTrusted(tx), user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil
+	err := requireTrusted(tx)
+	twoSteps := user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil
 	onlyNumber := twoSteps && req.Number && req.Proved.Credential.Method == pb.Credential_PHONE
 	switch {
 	case err != nil:
@@ -189,7 +195,8 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	if err != nil {
 		return nil, err
 	}
-	if noteNumber(tx, req.Proved); !onlyNumber && !tooWeak(tx, req.Proved) {
+	noteNumber(tx, req.Proved)
+	if !onlyNumber && !tooWeak(tx, req.Proved) {
 		setConfirmed(tx)
 	}
 	return &pb.ConfirmLoginResponse{}, nil
@@ -251,7 +258,8 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 		rejectDevice(tx, key, device.AddedAt)
 	default:
 		if warned {
-			device.Unusual, device.TrustedAt = nil, 0
+			device.Unusual = nil
+			device.TrustedAt = 0
 			adopt(tx, req.DeviceId)
 		}
 		if again {

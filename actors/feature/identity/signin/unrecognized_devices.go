@@ -42,7 +42,9 @@ func rejectDevice(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
 // owner's old phone can report the owner's new device as a stranger, so the removal must not weaken
 // sign-in or change the recovery credential.
 func removableUnconfirmed(tx *entity.Tx, c *pb.Credential) bool {
-	named, with, name := user.Profiles.Edit(tx).Username != "", anchor(tx), oldestName(tx)
+	named := user.Profiles.Edit(tx).Username != ""
+	with := anchor(tx)
+	name := oldestName(tx)
 	others := slices.DeleteFunc(listed(tx), func(other *pb.Credential) bool { return other.Id == c.Id })
 	switch {
 	case c.Method == pb.Credential_SECOND_PASSWORD, same(with, c):

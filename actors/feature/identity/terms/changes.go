@@ -30,7 +30,8 @@ func changes(before, after string) (all []*pb.TermsChange) {
 		switch {
 		case i < len(old) && j < len(now) && old[i] == now[j]:
 			flush()
-			i, j = i+1, j+1
+			i = i + 1
+			j = j + 1
 		case j == len(now) || i < len(old) && common[i+1][j] >= common[i][j+1]:
 			removed = append(removed, old[i])
 			i++

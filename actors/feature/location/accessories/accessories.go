@@ -59,7 +59,8 @@ func pair(tx *entity.Tx, req *pb.PairAccessoryRequest) (*pb.PairAccessoryRespons
 	}
 	count := 0
 	for _, a := range paired.Scan(tx, nil) {
-		if count++; bytes.Equal(a.Fingerprint, req.Fingerprint) {
+		count++
+		if bytes.Equal(a.Fingerprint, req.Fingerprint) {
 			return &pb.PairAccessoryResponse{Id: a.Id}, nil
 		}
 	}
@@ -81,10 +82,12 @@ func validateName(name string) error {
 // logChange emits AccessoriesChanged and appends to the change log. It returns the event's seq, which is
 // never reused and can therefore serve as an accessory ID.
 func logChange(tx *entity.Tx, what pb.AccessoryEntry_What, name string) uint64 {
-	seq, room := tx.Emit(&pb.AccessoriesChanged{}), maxEntries
+	seq := tx.Emit(&pb.AccessoriesChanged{})
+	room := maxEntries
 	entries.Put(tx, pb.AccessoryEntryKey{Id: seq}, &pb.AccessoryEntry{What: what, Name: name, At: tx.Now().UnixMilli()})
 	for key := range entries.ScanBefore(tx, pb.AccessoryEntryKey{Id: seq}) {
-		if room--; room <= 0 {
+		room--
+		if room <= 0 {
 			entries.Delete(tx, key)
 		}
 	}

@@ -110,7 +110,8 @@ func add(tx *entity.Tx, req *pb.AddEncounterRequest) (*pb.AddEncounterResponse, 
 
 func recordEncounter(tx *entity.Tx, other entity.Caller, part uint32) {
 	row := known.Edit(tx, pb.EncounterKey{User: other.Number})
-	row.UserId, row.At = other.User, max(row.At, meeting.Part(part).Start().UnixMilli())
+	row.UserId = other.User
+	row.At = max(row.At, meeting.Part(part).Start().UnixMilli())
 	putEncounter(tx, other.Number, row)
 	changed(tx)
 }
@@ -206,10 +207,12 @@ func receiveWave(tx *entity.Tx, req *pb.ReceiveWaveRequest) (*pb.ReceiveWaveResp
 		other = entity.Caller{User: row.GetUserId(), Number: req.WithdrawnBy}
 	}
 	if row, waves := encounter(tx, other).CloneVT(), req.WithdrawnBy == 0; row != nil && row.WavedAtMe != waves {
-		if row.WavedAtMe = waves; !waves {
+		row.WavedAtMe = waves
+		if !waves {
 			user.Waves.Delete(tx, pb.MutualWaveKey{User: other.Number})
 		}
-		if putEncounter(tx, other.Number, row); row.Waved {
+		putEncounter(tx, other.Number, row)
+		if row.Waved {
 			changed(tx)
 		}
 	}

@@ -38,14 +38,16 @@ var (
 // met records a meeting without any visible effect, so that the user cannot tell that another phone has
 // reported it.
 func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
-	other, part := tx.Person(req.OtherId), meeting.Part(req.Part)
+	other := tx.Person(req.OtherId)
+	part := meeting.Part(req.Part)
 	key := pb.MeetingKey{User: other.Number, Part: req.Part}
 	if meetings.Has(tx, key) || wasRetracted(tx, req.Part, req.Word) || !bothConsent(tx, other) {
 		return &pb.MetResponse{}, nil
 	}
 	row := &pb.Meeting{At: part.Start().UnixMilli()}
 	if days, told := weekStats(tx, key); !told && (days <= maxDays || user.IsFriend(tx, other)) {
-		row.Told, row.RevealAt = true, revealTime(tx, key).UnixMilli()
+		row.Told = true
+		row.RevealAt = revealTime(tx, key).UnixMilli()
 		tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.RevealAt), &pb.RevealRequest{Part: req.Part, OtherId: other.User})
 	}
 	meetings.Put(tx, key, row)
@@ -70,7 +72,8 @@ func weekStats(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
 	const partsPerDay = week / 7
 	ago := map[uint32]bool{0: true}
 	for key, row := range meetings.ScanRange(tx, pb.MeetingKey{User: of.User, Part: of.Part - week + 1}, pb.MeetingKey{User: of.User, Part: of.Part + week}) {
-		if told = told || row.Told; key.Part < of.Part {
+		told = told || row.Told
+		if key.Part < of.Part {
 			ago[(of.Part-key.Part)/partsPerDay] = true
 		}
 	}
@@ -99,7 +102,9 @@ func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 	case left > 0:
 		tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.RevealAt), req)
 	default:
-		if row.RevealAt, row.Told = 0, bothConsent(tx, other); row.Told {
+		row.RevealAt = 0
+		row.Told = bothConsent(tx, other)
+		if row.Told {
 			recordEncounter(tx, other, req.Part)
 			tx.Tell(other.Ref(), &pb.AddEncounterRequest{UserId: user.Accounts.Edit(tx).UserId, Part: req.Part})
 		}
@@ -109,7 +114,8 @@ func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 }
 
 func linkMeeting(tx *entity.Tx, req *pb.LinkMeetingRequest) (*pb.LinkMeetingResponse, error) {
-	if putLink(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.IsMinor(tx) || wasRetracted(tx, req.Part, req.Word) { // The user's status changed after the MayMeet query.
+	putLink(tx, req.User, meeting.Part(req.Part))
+	if !user.Consented(tx, purpose) || user.IsMinor(tx) || wasRetracted(tx, req.Part, req.Word) { // The user's status changed after the MayMeet query.
 		deleteOnBothSides(tx, req.User)
 	}
 	return &pb.LinkMeetingResponse{}, nil
@@ -147,7 +153,8 @@ func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 func dropAll(tx *entity.Tx, other uint64) bool {
 	drop(tx, other)
 	for key, row := range meetings.Scan(tx, pb.MeetingByUser(other)) {
-		if meetings.Delete(tx, key); row.RevealAt != 0 {
+		meetings.Delete(tx, key)
+		if row.RevealAt != 0 {
 			tx.CancelTimer(key.AppendTo(nil), &pb.RevealRequest{})
 		}
 	}
@@ -168,7 +175,8 @@ func deletePage(tx *entity.Tx, _ *pb.DeleteMeetingsPageRequest) (*pb.DeleteMeeti
 func cleanupPage(tx *entity.Tx) {
 	left := cleanupBatch
 	for key := range links.Scan(tx, nil) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			tx.Continue(&pb.DeleteMeetingsPageRequest{})
 			return
 		}

@@ -31,7 +31,9 @@ func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsRes
 	if err := cmp.Or(user.RequireSelf(tx), requireEnabled(tx)); err != nil {
 		return nil, err
 	}
-	part, key, most := meeting.Part(req.Part), pb.ReportedWordsKey{Part: req.Part}, maxWords.Of(tx)
+	part := meeting.Part(req.Part)
+	key := pb.ReportedWordsKey{Part: req.Part}
+	most := maxWords.Of(tx)
 	switch {
 	case part > meeting.PartOf(tx.Now())+1: // Allow one period of clock skew on the phones.
 		return nil, entity.ErrFieldInvalid.With("part", "must not be in the future; compute it as Unix seconds / 21,600")
@@ -47,7 +49,8 @@ func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsRes
 		if has(row, word) {
 			continue
 		}
-		if row.Words = append(row.Words, word); len(row.Words)+int(row.Retracted) > most {
+		row.Words = append(row.Words, word)
+		if len(row.Words)+int(row.Retracted) > most {
 			return nil, errTooManyEncounterReports.With(most)
 		}
 	}

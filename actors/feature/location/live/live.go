@@ -79,7 +79,8 @@ func start(tx *entity.Tx, req *pb.StartLiveRequest) (*pb.StartLiveResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	lasts, most := time.Duration(req.Seconds)*time.Second, maxDuration.Of(tx)
+	lasts := time.Duration(req.Seconds) * time.Second
+	most := maxDuration.Of(tx)
 	switch info := conversation.Of(tx); {
 	case !enabled.Of(tx):
 		return nil, errLiveLocationsDisabled
@@ -94,7 +95,8 @@ func start(tx *entity.Tx, req *pb.StartLiveRequest) (*pb.StartLiveResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	if endOf(tx, me); len(all(tx)) >= maxShares {
+	endOf(tx, me)
+	if len(all(tx)) >= maxShares {
 		return nil, errTooManyLiveLocationsInChat.With(maxShares)
 	}
 	seq := tx.Emit(&pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Live{Live: &pb.LiveLocation{Seconds: req.Seconds}}}})

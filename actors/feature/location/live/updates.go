@@ -55,7 +55,9 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 		return nil, user.ErrLocationOnOtherDevice
 	}
 	mine := share{key, old.CloneVT()}
-	mine.row.Point, mine.row.At, mine.row.NearM = point, tx.Now().UnixMilli(), req.NearM
+	mine.row.Point = point
+	mine.row.At = tx.Now().UnixMilli()
+	mine.row.NearM = req.NearM
 	others := proximityCandidates(tx, mine)
 	questions := []*pb.LiveViewersRequest{mine.viewersRequest(tx, recipients(tx, mine)...)}
 	for _, other := range others {
@@ -68,7 +70,8 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 	if !answers[0].Reply.Lasts {
 		return nil, errLiveLocationEnded
 	}
-	audience, watched := answers[0].Reply.Users, false
+	audience := answers[0].Reply.Users
+	watched := false
 	tx.SignalTo(audience, &pb.LiveMoved{Seq: req.Seq, Point: point})
 	for i, other := range others {
 		// Require mutual visibility: both the alert and the latency of its write reveal the other user's
@@ -198,7 +201,8 @@ func list(v *entity.View, _ *pb.ListLiveRequest) (*pb.ListLiveResponse, error) {
 		}
 		item := &pb.LiveItem{Seq: s.Seq, UserId: question.UserId, Until: s.row.Until}
 		if len(said.Users) > 0 && s.isRecipient(me) {
-			item.Point, item.At = s.row.Point, s.row.At
+			item.Point = s.row.Point
+			item.At = s.row.At
 		}
 		if s.Member == me.Number {
 			item.NearM, item.Unseen = s.row.NearM, s.hiddenFromAll(v, me)

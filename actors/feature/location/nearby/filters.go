@@ -56,7 +56,8 @@ func getFilters(v *entity.View, _ *pb.GetNearbyFiltersRequest) (*pb.GetNearbyFil
 // activeFilters returns a copy of the user's filters, without those that the tenant has turned off.
 func activeFilters(v entity.Viewer) (*pb.NearbyFilters, bool) {
 	f, ok := filters.Get(v)
-	if f = f.CloneVT(); ok && !user.GenderAndInterests.Of(v) {
+	f = f.CloneVT()
+	if ok && !user.GenderAndInterests.Of(v) {
 		f.Genders = nil
 	}
 	return f, ok

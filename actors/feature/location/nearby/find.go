@@ -35,20 +35,24 @@ func updateDistrict(tx *entity.Tx, req *pb.UpdateDistrictRequest) (*pb.UpdateDis
 // around lists users area by area. Within an area, it starts at the caller's user number and wraps around,
 // so that callers in a crowd see different users. Raising the limit only appends results.
 func around(v *entity.View, req *pb.AroundRequest) (*pb.AroundResponse, error) {
-	resp, me := &pb.AroundResponse{}, v.Caller().Number
+	resp := &pb.AroundResponse{}
+	me := v.Caller().Number
 	full := func() bool { return len(resp.UserIds) >= int(req.Limit) }
 	take := func(area, from, to uint64) {
 		for _, row := range districtUsers.ScanRange(v, pb.DistrictPersonKey{Area: area, User: from}, pb.DistrictPersonKey{Area: area, User: to}) {
-			if resp.UserIds = append(resp.UserIds, row.UserId); full() {
+			resp.UserIds = append(resp.UserIds, row.UserId)
+			if full() {
 				return
 			}
 		}
 	}
 	for next, last := geo.Area(req.Area).Span(); !full(); next++ {
-		if next = firstArea(v, next, last); next == 0 {
+		next = firstArea(v, next, last)
+		if next == 0 {
 			break
 		}
-		if take(next, me, math.MaxUint64); !full() {
+		take(next, me, math.MaxUint64)
+		if !full() {
 			take(next, 0, me)
 		}
 	}
@@ -198,7 +202,8 @@ func (s *search) maxChecked() int { return min(maxScanned, entity.QueryAsks.Of(s
 
 // candidates yields up to maxChecked distinct users, area by area. It ends after an error.
 func (s *search) candidates(yield func(string, error) bool) {
-	seen, most := map[string]bool{s.Caller().User: true}, s.maxChecked()
+	seen := map[string]bool{s.Caller().User: true}
+	most := s.maxChecked()
 	for area := range s.areas {
 		for limit, more := len(seen)+s.want-len(s.found), true; more; limit *= 2 {
 			ids, err := s.usersIn(area, limit)

@@ -96,7 +96,8 @@ func common(tags, others []string) (both []string) {
 }
 
 func countAdded(tx *entity.Tx, tags int) error {
-	quota, row := user.DailyQuota(maxAdded.Of(tx)), added.Edit(tx)
+	quota := user.DailyQuota(maxAdded.Of(tx))
+	row := added.Edit(tx)
 	for range tags {
 		if quota.Exhausted(tx.Now(), row.CountsUntil) {
 			return errInterestsDailyLimit.With(quota)

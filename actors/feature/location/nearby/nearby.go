@@ -146,7 +146,8 @@ func areaOf(tx *entity.Tx, text string) (geo.Area, error) {
 }
 
 func countShow(tx *entity.Tx) error {
-	quota, row := user.DailyQuota(maxShows.Of(tx)), shows.Edit(tx)
+	quota := user.DailyQuota(maxShows.Of(tx))
+	row := shows.Edit(tx)
 	if quota.Exhausted(tx.Now(), row.CountsUntil) {
 		return errNearbyDailyLimit.With(quota)
 	}
@@ -170,10 +171,12 @@ func move(tx *entity.Tx, req *pb.MoveNearbyRequest) (*pb.MoveNearbyResponse, err
 		return nil, user.ErrLocationOnOtherDevice
 	case to.String() == cmp.Or(row.NextArea, row.Area): // Nothing changes, so nothing is written.
 	case to.String() == row.Area:
-		row.NextArea, row.NextAt = "", 0
+		row.NextArea = ""
+		row.NextAt = 0
 		putRow(tx, row)
 	default:
-		row.NextArea, row.NextAt = to.String(), nextTick(tx, parseArea(row.Area), to).UnixMilli()
+		row.NextArea = to.String()
+		row.NextAt = nextTick(tx, parseArea(row.Area), to).UnixMilli()
 		putRow(tx, row)
 	}
 	return &pb.MoveNearbyResponse{Area: to.String(), From: row.NextAt}, nil

@@ -54,11 +54,13 @@ func around(v *entity.View, req *pb.AroundPlacesRequest) (*pb.AroundPlacesRespon
 	resp := &pb.AroundPlacesResponse{}
 	var each []*pb.GetPlaceRequest
 	for key := range inDistrict.ScanAfter(v, nil, last) {
-		if limit--; limit < 0 {
+		limit--
+		if limit < 0 {
 			resp.Cursor = entity.Cursor(uint64(last.Rank)) + "." + entity.Cursor(last.Conversation)
 			break
 		}
-		last, each = key, append(each, &pb.GetPlaceRequest{ConversationId: key.Conversation})
+		last = key
+		each = append(each, &pb.GetPlaceRequest{ConversationId: key.Conversation})
 	}
 	for _, said := range entity.AskAll[*pb.GetPlaceResponse](v, each) {
 		// Skip conversations that are damaged or have moved to another district.

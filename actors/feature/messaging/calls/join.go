@@ -35,7 +35,9 @@ func join(tx *entity.Tx, req *pb.JoinCallRequest) (*pb.JoinCallResponse, error) 
 	p := c.participant(me)
 	c.setState(tx, p, pb.CallParticipant_JOINED)
 	c.LastParticipantId++
-	p.Id, p.Device, p.ExpiresAt = c.LastParticipantId, tx.Caller().Device, tx.Now().Add(stayTimeout).UnixMilli()
+	p.Id = c.LastParticipantId
+	p.Device = tx.Caller().Device
+	p.ExpiresAt = tx.Now().Add(stayTimeout).UnixMilli()
 	c.save(tx)
 	return &pb.JoinCallResponse{Call: c.state(tx), ParticipantId: p.Id}, nil
 }
@@ -47,7 +49,8 @@ func requireCaller(tx *entity.Tx) (*pb.Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	info, peer := conversation.Of(tx), conversation.Peer(tx, me)
+	info := conversation.Of(tx)
+	peer := conversation.Peer(tx, me)
 	supported := info.GetType() == pb.Conversation_GROUP && !info.Large || peer != nil && !entity.IsAutomated(peer.UserId)
 	switch {
 	case !Enabled.Of(tx):

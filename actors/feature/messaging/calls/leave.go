@@ -52,7 +52,8 @@ func expire(tx *entity.Tx, _ *pb.ExpireCallRequest) (*pb.ExpireCallResponse, err
 		c.end(tx, pb.CallRecord_MISSED)
 		return &pb.ExpireCallResponse{}, nil
 	}
-	changed, outcome := false, pb.CallRecord_COMPLETED
+	changed := false
+	outcome := pb.CallRecord_COMPLETED
 	for _, p := range c.Participants {
 		if !isActive(p) || !isDue(tx, p.ExpiresAt) {
 			continue

@@ -54,7 +54,8 @@ func countUnanswered(tx *entity.Tx) bool {
 	key := pb.UnansweredCallsKey{User: tx.Caller().Number}
 	row := unanswered.Edit(tx, key)
 	if left := time.UnixMilli(row.Until).Sub(tx.Now()); left <= 0 || left > unansweredWindow {
-		row.Count, row.Until = 0, tx.Now().Add(unansweredWindow).UnixMilli()
+		row.Count = 0
+		row.Until = tx.Now().Add(unansweredWindow).UnixMilli()
 	}
 	if row.Count >= maxUnanswered {
 		return false

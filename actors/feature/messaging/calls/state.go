@@ -88,7 +88,10 @@ func (c call) setState(tx *entity.Tx, p *participant, state pb.CallParticipant_S
 		stopped := &pb.CallRingingStopped{ConversationId: tx.Self().ID, CallId: c.Id, State: state}
 		tx.Tell(person(tx, p.Member).Ref(), &pb.StopRingingRequest{Stopped: stopped})
 	}
-	p.State, p.Id, p.Device, p.ExpiresAt = state, 0, "", 0
+	p.State = state
+	p.Id = 0
+	p.Device = ""
+	p.ExpiresAt = 0
 }
 
 // deactivate makes a ringing participant miss the call, and a joined one leave it.

@@ -78,13 +78,15 @@ func unreadDialogs(v *entity.View) (all []unreadDialog) {
 	var rows []*pb.Dialog
 	var reqs []*pb.DialogSummaryRequest
 	for key, d := range user.Dialogs.Scan(v, nil) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			break
 		}
 		if d.Left || d.Side != pb.Side_SIDE_UNSPECIFIED || d.GetSettings().GetHidden() {
 			continue
 		}
-		rows, reqs = append(rows, d), append(reqs, &pb.DialogSummaryRequest{ConversationId: key.Conversation, Count: true})
+		rows = append(rows, d)
+		reqs = append(reqs, &pb.DialogSummaryRequest{ConversationId: key.Conversation, Count: true})
 	}
 	for i, summary := range entity.AskAll[*pb.DialogSummaryResponse](v, reqs) {
 		id, d, seen := reqs[i].ConversationId, rows[i], summary.Reply // If the user has left, treat the dialog as read.

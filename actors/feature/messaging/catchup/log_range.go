@@ -58,7 +58,10 @@ func (s *logRange) read() {
 	for seq := range s.pins {
 		s.include(seq).addReason(pb.Highlight_PINNED)
 	}
-	entity.Each(s.v, slices.Concat(s.messages, s.earlier), func(m *message) struct{} { s.examine(m); return struct{}{} })
+	entity.Each(s.v, slices.Concat(s.messages, s.earlier), func(m *message) struct{} {
+		s.examine(m)
+		return struct{}{}
+	})
 }
 
 // prefetch checks access to every message that read could open, in one round trip.
@@ -93,23 +96,31 @@ func (s *logRange) pins(yield func(uint64) bool) {
 
 // readLatest scans the range backward until it reaches a limit, and returns the lowest seq scanned.
 func (s *logRange) readLatest() (first uint64) {
-	left, room, wrote, replies := s.maxLatest(), maxBytes, false, map[uint64]uint32{}
+	left := s.maxLatest()
+	room := maxBytes
+	wrote := false
+	replies := map[uint64]uint32{}
 	direct := conversation.Of(s.v).GetType() == pb.Conversation_DIRECT
 	for e := range s.latest {
-		if s.partial = left == 0 || room < 0; s.partial {
+		s.partial = left == 0 || room < 0
+		if s.partial {
 			break
 		}
-		left, first = left-1, e.Seq
+		left = left - 1
+		first = e.Seq
 		m := s.open(e)
 		if m == nil {
 			continue
 		}
 		room -= m.sent.SizeVT()
-		if replies[m.sent.ReplyTo]++; e.By == s.me.UserId {
+		replies[m.sent.ReplyTo]++
+		if e.By == s.me.UserId {
 			wrote = true
 		} else {
-			m.replies, m.answered = replies[e.Seq], direct && wrote
-			s.messages, s.bySeq[e.Seq] = append(s.messages, m), m
+			m.replies = replies[e.Seq]
+			m.answered = direct && wrote
+			s.messages = append(s.messages, m)
+			s.bySeq[e.Seq] = m
 		}
 	}
 	return first
@@ -134,7 +145,8 @@ func (s *logRange) latest(yield func(*entity.Event) bool) {
 // readMentions adds the older messages that mention the caller, scanning backward from the given seq.
 func (s *logRange) readMentions(before uint64) {
 	for seq := range s.mentions(before, maxMentionRows) {
-		if s.include(seq); len(s.earlier) == maxEarlier {
+		s.include(seq)
+		if len(s.earlier) == maxEarlier {
 			return
 		}
 	}
@@ -145,7 +157,8 @@ func (s *logRange) mentions(before uint64, rows int) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		left := rows
 		for key, row := range conversation.Mentions.ScanBefore(s.v, pb.MentionsKey{Seq: before}) {
-			if left--; left < 0 || key.Seq < s.from || (row.All || slices.Contains(row.Members, s.me.Number)) && !yield(key.Seq) {
+			left--
+			if left < 0 || key.Seq < s.from || (row.All || slices.Contains(row.Members, s.me.Number)) && !yield(key.Seq) {
 				return
 			}
 		}
@@ -160,7 +173,8 @@ func (s *logRange) include(seq uint64) *message {
 	}
 	m := s.open(s.v.Event(seq))
 	if m != nil {
-		s.earlier, s.bySeq[seq] = append(s.earlier, m), m
+		s.earlier = append(s.earlier, m)
+		s.bySeq[seq] = m
 	}
 	return m
 }

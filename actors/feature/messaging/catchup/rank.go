@@ -38,7 +38,8 @@ func (s *logRange) summarize(limit int) *pb.MissedResponse {
 	for i, m := range all {
 		m.computeScore(having[i])
 	}
-	if resp.Topics = words; len(s.messages) > 0 {
+	resp.Topics = words
+	if len(s.messages) > 0 {
 		resp.Since = s.v.EventTime(s.messages[len(s.messages)-1].Event).UnixMilli()
 	}
 	for _, m := range pick(all, limit) {
@@ -100,7 +101,8 @@ func pick(all []*message, limit int) (best []*message) {
 			}
 			m.addReason(pb.Highlight_LATEST)
 		}
-		best, all = append(best, m), slices.DeleteFunc(all, func(other *message) bool { return other == m })
+		best = append(best, m)
+		all = slices.DeleteFunc(all, func(other *message) bool { return other == m })
 		for _, other := range all {
 			if other.By == m.By {
 				other.score -= other.score / 3

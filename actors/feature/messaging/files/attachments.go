@@ -30,7 +30,8 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	if len(refs) == 0 {
 		return nil
 	}
-	seq, row := tx.Head().Message, &pb.MessageFiles{Refs: refs}
+	seq := tx.Head().Message
+	row := &pb.MessageFiles{Refs: refs}
 	if message.Content.GetImage().GetOnce() {
 		if err := beginOnce(tx, seq, row); err != nil {
 			return err
@@ -143,7 +144,8 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 func detachPage(tx *entity.Tx, req *pb.DetachPageRequest) (*pb.DetachPageResponse, error) {
 	left := filesBatch
 	for key, row := range attached.ScanRange(tx, pb.MessageFilesKey{Seq: req.From}, pb.MessageFilesKey{Seq: req.Through + 1}) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			tx.Continue(&pb.DetachPageRequest{From: key.Seq, Through: req.Through})
 			break
 		}
@@ -170,7 +172,8 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesP
 		if ownedBy(tx, row, req.User) {
 			theirs = append(theirs, key.Seq)
 		}
-		if looked++; looked == scanBatch || len(theirs) == conversation.RevokeBatch {
+		looked++
+		if looked == scanBatch || len(theirs) == conversation.RevokeBatch {
 			tx.Continue(&pb.ForgetFilesPageRequest{User: req.User, After: key.Seq})
 			break
 		}
@@ -226,7 +229,8 @@ func fill(v *entity.View, scope entity.ReadScope, resp *pb.SharedFilesResponse, 
 	looked, bytes := 0, 0
 	fetch := func(seq uint64, _ *pb.MessageFiles) { v.PrefetchVisible(scope, v.EventsAt(seq), 1) }
 	for seq, row := range entity.ReadAhead(v, all, limit, most, fetch) {
-		if looked++; looked <= most && !scope.Allows(seq) {
+		looked++
+		if looked <= most && !scope.Allows(seq) {
 			continue // Skip even on a full page, or the cursor would reveal that a hidden post has files.
 		}
 		if looked > most || len(resp.Events) == limit || bytes > entity.MaxPageBytes/2 {
@@ -235,7 +239,8 @@ func fill(v *entity.View, scope entity.ReadScope, resp *pb.SharedFilesResponse, 
 		}
 		if _, message, err := conversation.MessageWithin(v, seq, scope); err == nil && isSharedFile(message.Content) && row.Until == 0 {
 			event := v.Visible(v.Event(seq), scope).Wire()
-			resp.Events, bytes = append(resp.Events, event), bytes+entity.EncodedSize(event)
+			resp.Events = append(resp.Events, event)
+			bytes = bytes + entity.EncodedSize(event)
 		}
 	}
 }

@@ -96,10 +96,12 @@ func deleted(tx *entity.Tx, req *pb.ObjectDeletedRequest) (*pb.ObjectDeletedResp
 func checkBlobIndex(v *entity.View, report func(sentence string)) {
 	var objects, files, uploads uint64
 	for _, row := range contents.Scan(v, nil) {
-		objects, files = objects+row.Bytes, files+row.Bytes*uint64(row.Files)
+		objects = objects + row.Bytes
+		files = files + row.Bytes*uint64(row.Files)
 	}
 	for _, f := range encryptedFiles.Scan(v, nil) {
-		objects, files = objects+storedBytes(f), files+storedBytes(f)
+		objects = objects + storedBytes(f)
+		files = files + storedBytes(f)
 		uploads += countedEncryptedBytes(f)
 	}
 	size, _ := blobIndexSizes.Get(v)

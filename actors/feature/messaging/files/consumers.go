@@ -54,7 +54,8 @@ func EncryptedFiles(registry *entity.Registry, rows entity.Reader, t entity.Tena
 			left := inventoryBatch
 			for key, f := range encryptedFiles.ScanAfter(v, nil, last) {
 				yield(key.Id, f)
-				last, left = key, left-1
+				last = key
+				left = left - 1
 				if left == 0 {
 					break
 				}
@@ -92,7 +93,8 @@ func EvidenceFiles(registry *entity.Registry, rows entity.Reader, t entity.Tenan
 					isHeld := held[uploader] || held[f.Account] || hasHold(v)
 					yield(EvidenceFile{Case: ref.ID, Ref: key.Ref, Uploader: uploader, Account: f.Account, Bytes: f.Metadata.GetBytes(), Held: isHeld})
 				}
-				last, left = key, left-1
+				last = key
+				left = left - 1
 				if left == 0 {
 					break
 				}

@@ -112,7 +112,10 @@ func finishEncrypted(tx *entity.Tx, req *pb.FinishEncryptedFileRequest) (*pb.Fin
 		return nil, err
 	}
 	countReceived(tx, f.Received, f.Bytes)
-	f.Received, f.UploadUntil, f.Content, f.Checksums = f.Bytes, 0, contentOf(tx, req.Hash), req.Checksums
+	f.Received = f.Bytes
+	f.UploadUntil = 0
+	f.Content = contentOf(tx, req.Hash)
+	f.Checksums = req.Checksums
 	putEncrypted(tx, req.Id, f)
 	resize(tx, int64(f.Bytes), int64(f.Bytes))
 	return &pb.FinishFileResponse{}, nil
@@ -157,7 +160,8 @@ func expireEncrypted(tx *entity.Tx, req *pb.ExpireEncryptedFileRequest) (*pb.Exp
 	default: // The timer fired early, because the clock was set back. The deadlines may be far ahead.
 		expiresAt, uploadUntil := encryptedDeadlines(tx)
 		f = f.CloneVT()
-		f.ExpiresAt, f.UploadUntil = min(f.ExpiresAt, expiresAt), min(f.UploadUntil, uploadUntil)
+		f.ExpiresAt = min(f.ExpiresAt, expiresAt)
+		f.UploadUntil = min(f.UploadUntil, uploadUntil)
 		putEncrypted(tx, req.Id, f)
 	}
 	return &pb.ExpireFileResponse{}, nil

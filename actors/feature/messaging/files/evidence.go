@@ -58,7 +58,9 @@ func shareBlob(tx *entity.Tx, req *pb.ShareBlobRequest) (*pb.ShareFileResponse, 
 func attachEvidence(tx *entity.Tx, req *pb.AttachEvidenceFileRequest) (*pb.ShareFileResponse, error) {
 	key := pb.EvidenceFileKey{Ref: req.Ref}
 	if f := trust.Files.Edit(tx, key); f.Entries > 0 && f.Content == "" {
-		f.Content, f.Metadata, f.Account = req.Content, req.Metadata, req.Account
+		f.Content = req.Content
+		f.Metadata = req.Metadata
+		f.Account = req.Account
 		trust.Files.Put(tx, key, f)
 		trust.ChargeUploader(tx, req.Ref, f, false)
 	} else { // The evidence was deleted in the meantime.

@@ -105,7 +105,8 @@ func find(v *entity.View, req *pb.FindFileRequest) (*pb.LocateFileResponse, erro
 	}
 	resp := &pb.LocateFileResponse{Object: index.Object, Key: index.Key, Metadata: f.Metadata}
 	if resp.Object == "" { // RetainBlob has not reached the index yet.
-		resp.Object, resp.Key = objectOf(v, refOf(v, req.Owner, req.Id)), f.Key
+		resp.Object = objectOf(v, refOf(v, req.Owner, req.Id))
+		resp.Key = f.Key
 	}
 	if mine {
 		resp.Name = f.Name

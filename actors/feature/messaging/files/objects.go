@@ -75,7 +75,8 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 func PlaintextObjects(registry *entity.Registry, rows entity.Reader) (objects, bytes uint64, err error) {
 	err = Objects(registry, rows, func(o Object) error {
 		if o.IsPlaintext() {
-			objects, bytes = objects+1, bytes+o.Bytes
+			objects = objects + 1
+			bytes = bytes + o.Bytes
 		}
 		return nil
 	})
@@ -114,10 +115,12 @@ func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, 
 func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (all []entity.JournalEntry, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
-		index, full := entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:])), len(all)+inventoryBatch
+		index := entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:]))
+		full := len(all) + inventoryBatch
 		err = errors.Join(err, in.browse(index, func(v *entity.View) {
 			for key := range discards.Scan(v, nil) {
-				if all = append(all, entity.JournalEntry{Ref: index, Seq: key.Seq}); len(all) == full {
+				all = append(all, entity.JournalEntry{Ref: index, Seq: key.Seq})
+				if len(all) == full {
 					return
 				}
 			}
@@ -171,7 +174,9 @@ func (in *inventory) unfinished(ref entity.Ref) (names []string, err error) {
 			if f.State == pb.OwnFile_UPLOADING {
 				names = append(names, objectOf(v, refOf(v, ref.ID, key.Id)))
 			}
-			if last, looked = key, looked+1; len(names) == int(space.Uploads) || looked == inventoryBatch {
+			last = key
+			looked = looked + 1
+			if len(names) == int(space.Uploads) || looked == inventoryBatch {
 				return nil, len(names) < int(space.Uploads)
 			}
 		}
@@ -193,12 +198,16 @@ func (in *inventory) object(of entity.Ref, name string, key []byte, bytes uint64
 }
 
 func (in *inventory) blobIndex(t entity.Tenant, shard string) error {
-	ref, last := entity.Name(t, shard), pb.IndexedBlobKey{}
+	ref := entity.Name(t, shard)
+	last := pb.IndexedBlobKey{}
 	return in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 		for key, row := range contents.ScanAfter(v, nil, last) {
 			o := in.object(ref, row.Object, row.Key, row.Bytes, key.Content)
-			o.Replace, o.reserved = replaceIn(shard, key.Content), row.ReservedObject
-			if last, found = key, append(found, o); len(found) == inventoryBatch {
+			o.Replace = replaceIn(shard, key.Content)
+			o.reserved = row.ReservedObject
+			last = key
+			found = append(found, o)
+			if len(found) == inventoryBatch {
 				return found, true
 			}
 		}
@@ -215,12 +224,16 @@ func replaceIn(shard, content string) func(*pb.ObjectReplacement) entity.Message
 // encrypted yields the objects of a tenant's encrypted files, including unfinished uploads.
 func (in *inventory) encrypted(t entity.Tenant) (err error) {
 	for i := 0; i < len(blobIndexDigits) && err == nil; i++ {
-		ref, last := entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:])), pb.EncryptedFileKey{}
+		ref := entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:]))
+		last := pb.EncryptedFileKey{}
 		err = in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 			for key, f := range encryptedFiles.ScanAfter(v, nil, last) {
 				o := in.object(ref, cmp.Or(f.Object, key.Id), f.Key, storedBytes(f), f.Content)
-				o.Replace, o.reserved = replaceIn(pb.BlobIndexShard(key.Id), ""), f.ReservedObject
-				if last, found = key, append(found, o); len(found) == inventoryBatch {
+				o.Replace = replaceIn(pb.BlobIndexShard(key.Id), "")
+				o.reserved = f.ReservedObject
+				last = key
+				found = append(found, o)
+				if len(found) == inventoryBatch {
 					return found, true
 				}
 			}
@@ -262,7 +275,9 @@ func (in *inventory) owner(ref entity.Ref) error {
 			if !indexed && f.State != pb.OwnFile_REFUSED {
 				found = append(found, in.object(ref, objectOf(v, refOf(v, ref.ID, key.Id)), f.Key, objectBytes(f.Metadata), f.Content))
 			}
-			if last, looked = key, looked+1; looked == inventoryBatch {
+			last = key
+			looked = looked + 1
+			if looked == inventoryBatch {
 				return found, true
 			}
 		}

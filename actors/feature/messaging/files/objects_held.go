@@ -21,7 +21,9 @@ func (in *inventory) dataCopies(t entity.Tenant) error {
 				if part.Bytes > 0 {
 					o.MatchesHash = func(hash []byte) (bool, error) { return bytes.Equal(hash, part.Sha256), nil }
 				}
-				if last, found = key, append(found, o); len(found) == inventoryBatch {
+				last = key
+				found = append(found, o)
+				if len(found) == inventoryBatch {
 					return found, true
 				}
 			}

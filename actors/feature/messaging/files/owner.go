@@ -225,10 +225,12 @@ func use(tx *entity.Tx, req *pb.UseFileRequest) (*pb.UseFileResponse, error) {
 		return n + 1
 	}
 	f := user.Files.Edit(tx, key)
-	if f.Uses = counted(f.Uses); req.Cover {
+	f.Uses = counted(f.Uses)
+	if req.Cover {
 		f.Covers = counted(f.Covers)
 	}
-	if f.Closing = f.Uses == 0; f.Closing {
+	f.Closing = f.Uses == 0
+	if f.Closing {
 		f.Due = 0
 	}
 	put(tx, req.Id, f)
@@ -236,7 +238,8 @@ func use(tx *entity.Tx, req *pb.UseFileRequest) (*pb.UseFileResponse, error) {
 }
 
 func expire(tx *entity.Tx, req *pb.ExpireFileRequest) (*pb.ExpireFileResponse, error) {
-	key, now := pb.OwnFileKey{Id: req.Id}, tx.Now().UnixMilli()
+	key := pb.OwnFileKey{Id: req.Id}
+	now := tx.Now().UnixMilli()
 	old, ok := user.Files.Get(tx, key)
 	if !ok {
 		return &pb.ExpireFileResponse{}, nil
@@ -268,7 +271,8 @@ func review(tx *entity.Tx, req *pb.ReviewFilesRequest) (*pb.ReviewFilesResponse,
 		if endOf(tx, key.Id, f) != f.Due || f.Counted != (f.State == pb.OwnFile_UPLOADING) {
 			put(tx, key.Id, f.CloneVT())
 		}
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			tx.Continue(&pb.ReviewFilesRequest{After: key.Id})
 			break
 		}
@@ -355,9 +359,11 @@ func dropBatch(tx *entity.Tx, keep string) *pb.PurgeFilesResponse {
 
 // checkOwn verifies the user's storage counters, and that every unused file has an expiry timer.
 func checkOwn(v *entity.View, report func(sentence string)) {
-	bytes, uploads := uint64(0), uint32(0)
+	bytes := uint64(0)
+	uploads := uint32(0)
 	for _, f := range user.Files.Scan(v, nil) {
-		bytes, uploads = bytes+weight(f), uploads+uploading(f)
+		bytes = bytes + weight(f)
+		uploads = uploads + uploading(f)
 		if f.Uses == 0 && f.Due == 0 {
 			report("an unused file has no expiry timer")
 		}

@@ -28,7 +28,8 @@ func chargeUpload(tx *entity.Tx, bytes uint64) error {
 	if err != nil {
 		return err
 	}
-	weight, quota := max(minWeight, bytes), user.Limit(tx, quotaBytes)
+	weight := max(minWeight, bytes)
+	quota := user.Limit(tx, quotaBytes)
 	// Evidence has a quota of its own. If it reduced the room for files, a user could measure it and so detect a report.
 	if (used.Bytes+weight > uint64(quota) || used.EvidenceBytes >= uint64(quota)) && !usesTenantQuota(tx) {
 		return errFileQuotaExceeded.With(quota / mib).WithRetryAfter(RetryAfter)

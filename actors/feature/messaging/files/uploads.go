@@ -139,8 +139,12 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 		return nil, err
 	}
 	countReceived(tx, f.Received, max(f.Length, objectBytes(req.Metadata))) // Thumbnails can be larger than their image.
-	f.State, f.Received, f.ClaimedMime, f.Metadata = pb.OwnFile_READY, f.Length, "", req.Metadata
-	f.Content, f.Promised = contentOf(tx, req.Hash), ""
+	f.State = pb.OwnFile_READY
+	f.Received = f.Length
+	f.ClaimedMime = ""
+	f.Metadata = req.Metadata
+	f.Content = contentOf(tx, req.Hash)
+	f.Promised = ""
 	if Scanned.Of(tx) {
 		f.State = pb.OwnFile_HELD
 		tx.Emit(&pb.FileQuarantined{Ref: req.Ref})
@@ -173,7 +177,8 @@ func unscanned(v *entity.View, req *pb.UnscannedRequest) (*pb.UnscannedResponse,
 		event, _ := e.Body.(*pb.FileQuarantined)
 		if _, f, err := own(v, event.GetRef()); err == nil && awaitsScan(v, f) {
 			account, _ := user.Accounts.Get(v)
-			resp.UserId, resp.File = account.GetUserId(), itemOf(event.Ref, f)
+			resp.UserId = account.GetUserId()
+			resp.File = itemOf(event.Ref, f)
 		}
 	}
 	return resp, nil
@@ -189,9 +194,13 @@ func recordScan(tx *entity.Tx, req *pb.RecordScanRequest) (*pb.RecordScanRespons
 		return &pb.RecordScanResponse{}, nil
 	}
 	f = f.CloneVT()
-	if f.State = pb.OwnFile_READY; req.Refused {
+	f.State = pb.OwnFile_READY
+	if req.Refused {
 		discard(tx, id, f)
-		f.State, f.Content, f.Metadata, f.Key = pb.OwnFile_REFUSED, "", nil, nil
+		f.State = pb.OwnFile_REFUSED
+		f.Content = ""
+		f.Metadata = nil
+		f.Key = nil
 	}
 	put(tx, id, f)
 	return &pb.RecordScanResponse{}, nil

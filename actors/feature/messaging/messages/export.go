@@ -23,19 +23,23 @@ func export(v *entity.View, req *pb.ExportMessagesRequest) (*pb.ExportMessagesRe
 			resp.UserIds = append(resp.UserIds, m.UserId)
 		}
 	}
-	scope, left, bytes := v.ReadScope(v.Caller()), conversation.HistoryPage.Of(v), 0
+	scope := v.ReadScope(v.Caller())
+	left := conversation.HistoryPage.Of(v)
+	bytes := 0
 	for e := range messagesAfter(v, scope, max(min(req.After, v.Head().Seq), v.FirstSince(req.Since)-1)) {
 		at := v.EventTime(e).UnixMilli()
 		if req.Until != 0 && at >= req.Until {
 			break
 		}
-		if left--; left < 0 || bytes > entity.MaxPageBytes/2 {
+		left--
+		if left < 0 || bytes > entity.MaxPageBytes/2 {
 			resp.After = e.Seq - 1
 			break
 		}
 		if sent, _ := e.Body.(*pb.MessageSent); scope.Allows(e.Seq) && isExportable(sent.GetContent()) {
 			item := &pb.ExportMessagesResponse_Item{Seq: e.Seq, At: at, By: e.By, Content: sent.Content, System: sent.System}
-			resp.Messages, bytes = append(resp.Messages, item), bytes+entity.EncodedSize(item)
+			resp.Messages = append(resp.Messages, item)
+			bytes = bytes + entity.EncodedSize(item)
 		}
 	}
 	return resp, nil

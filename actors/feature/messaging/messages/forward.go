@@ -70,7 +70,8 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	if ok, err := user.SpendQuota(tx, "forwards", user.DailyQuota(maxForwarded.Of(tx)), len(lent.Messages)); !ok {
 		return nil, cmp.Or[error](err, errDailyForwardLimitReached)
 	}
-	resp, named := &pb.ForwardResponse{}, attributableAuthors(tx, lent.Messages)
+	resp := &pb.ForwardResponse{}
+	named := attributableAuthors(tx, lent.Messages)
 	taken := map[uint64]*pb.RecordCopiesRequest{}
 	contents := make([]*pb.Content, len(lent.Messages))
 	for i, m := range lent.Messages {
@@ -89,8 +90,10 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		seq := conversation.Send(tx, &pb.MessageSent{Content: contents[i], Forwarded: whose, Generated: m.Generated, Silent: req.Silent})
 		copiedFrom.Put(tx, pb.ForwardedFromKey{Seq: seq}, &pb.ForwardedFrom{ConversationId: m.ConversationId, Seq: m.Seq})
 		of := cmp.Or(taken[m.ConversationId], &pb.RecordCopiesRequest{})
-		of.Seqs, of.Copies = append(of.Seqs, m.Seq), append(of.Copies, &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq})
-		taken[m.ConversationId], resp.Seqs = of, append(resp.Seqs, seq)
+		of.Seqs = append(of.Seqs, m.Seq)
+		of.Copies = append(of.Copies, &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq})
+		taken[m.ConversationId] = of
+		resp.Seqs = append(resp.Seqs, seq)
 	}
 	for _, id := range slices.Sorted(maps.Keys(taken)) {
 		tellConversation(tx, id, taken[id])
@@ -156,13 +159,16 @@ func readForForward(v entity.Viewer, req *pb.ReadForForwardRequest) (*pb.ReadFor
 	case len(req.Seqs) > most:
 		return nil, errTooManyForwardedMessages.With(most)
 	}
-	lent, scope, files := &pb.ReadForForwardResponse{}, v.ReadScope(v.Caller()), 0
+	lent := &pb.ReadForForwardResponse{}
+	scope := v.ReadScope(v.Caller())
+	files := 0
 	for _, seq := range req.Seqs {
 		message, err := copyOf(v, seq, scope)
 		if err != nil {
 			return nil, err
 		}
-		lent.Messages, files = append(lent.Messages, message), files+len(conversation.Files(message.Content))
+		lent.Messages = append(lent.Messages, message)
+		files = files + len(conversation.Files(message.Content))
 	}
 	if files > maxForwardFiles {
 		return nil, errTooManyForwardedFiles.With(maxForwardFiles)
@@ -201,7 +207,9 @@ func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedM
 		Forwarded: &pb.Forwarded{By: message.By, At: message.At, Ephemeral: sent.AutoDeleteSeconds != 0},
 	}
 	if from, ok := copiedFrom.Get(v, pb.ForwardedFromKey{Seq: seq}); ok {
-		lent.ConversationId, lent.Seq, lent.Forwarded = from.ConversationId, from.Seq, cmp.Or(sent.Forwarded, lent.Forwarded)
+		lent.ConversationId = from.ConversationId
+		lent.Seq = from.Seq
+		lent.Forwarded = cmp.Or(sent.Forwarded, lent.Forwarded)
 	}
 	if lent.Generated != nil {
 		lent.Generated.More = false // The full text is available only from the original.
@@ -310,7 +318,8 @@ func onPostChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	if deleted := conversation.FirstDeleted(tx, gone); deleted > gone.From {
 		row := ended.Edit(tx)
-		row.From, row.Through = min(cmp.Or(row.From, gone.From), gone.From), max(row.Through, deleted-1)
+		row.From = min(cmp.Or(row.From, gone.From), gone.From)
+		row.Through = max(row.Through, deleted-1)
 		ended.Put(tx, row)
 	}
 	copiedFrom.DeleteRange(tx, pb.ForwardedFromKey{Seq: gone.From}, pb.ForwardedFromKey{Seq: gone.Through + 1})
@@ -330,7 +339,8 @@ func revokeCopiesPage(tx *entity.Tx, req *pb.RevokeCopiesPageRequest) (*pb.Revok
 	var found []*pb.ForwardedCopy
 	looked := 0
 	for key, row := range copies.ScanRange(tx, pb.ForwardedCopiesKey{Seq: req.From}, pb.ForwardedCopiesKey{Seq: req.Through + 1}) {
-		if looked++; looked > scanBatch || len(found) >= revokeCopiesBatch {
+		looked++
+		if looked > scanBatch || len(found) >= revokeCopiesBatch {
 			tx.Continue(&pb.RevokeCopiesPageRequest{From: key.Seq, Through: req.Through})
 			break
 		}
@@ -362,7 +372,8 @@ func eraseCopiesPage(tx *entity.Tx, req *pb.EraseCopiesPageRequest) (*pb.EraseCo
 				copies.Delete(tx, key) // Avoid retracting the copies again when the original is revoked.
 			}
 		}
-		if looked++; looked == scanBatch || len(found) >= revokeCopiesBatch {
+		looked++
+		if looked == scanBatch || len(found) >= revokeCopiesBatch {
 			tx.Continue(&pb.EraseCopiesPageRequest{Member: req.Member, Seq: key.Seq, User: key.User})
 			break
 		}

@@ -42,7 +42,8 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 		newer := limit - limit/2
 		resp.Events, resp.MoreBefore = readBefore(v, scope, where.Around, limit/2, entity.MaxPageBytes/2)
 		events, more := readAfter(v, scope, where.Around-min(1, where.Around), newer, entity.MaxPageBytes/2)
-		resp.Events, resp.MoreAfter = append(resp.Events, events...), more
+		resp.Events = append(resp.Events, events...)
+		resp.MoreAfter = more
 	default:
 		resp.Events, resp.MoreBefore = readBefore(v, scope, v.Head().Seq+1, limit, entity.MaxPageBytes)
 	}
@@ -53,11 +54,13 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 // there is none. To bound its work, it stops after a page of hidden messages and returns the last hidden
 // seq.
 func firstSince(v *entity.View, scope entity.ReadScope, at int64) uint64 {
-	from, left := v.FirstSince(at), conversation.HistoryPage.Of(v)
+	from := v.FirstSince(at)
+	left := conversation.HistoryPage.Of(v)
 	messages := messagesAfter(v, scope, from-1)
 	v.PrefetchVisible(scope, messages, left)
 	for e := range messages {
-		if left--; left == 0 || scope.Allows(e.Seq) {
+		left--
+		if left == 0 || scope.Allows(e.Seq) {
 			return e.Seq
 		}
 	}
@@ -173,7 +176,8 @@ func (p *page) add(e *entity.Event) bool {
 		return true
 	}
 	wire := seen.Wire()
-	if p.bytes -= entity.EncodedSize(wire); p.bytes < 0 && len(p.events) > 0 {
+	p.bytes -= entity.EncodedSize(wire)
+	if p.bytes < 0 && len(p.events) > 0 {
 		p.more = true
 		return false
 	}
@@ -198,7 +202,8 @@ func (p *page) widen(from, through uint64) {
 	if p.through == 0 {
 		p.from, p.through = from, through
 	}
-	p.from, p.through = min(p.from, from), max(p.through, through)
+	p.from = min(p.from, from)
+	p.through = max(p.through, through)
 }
 
 func (p *page) closeHole() {

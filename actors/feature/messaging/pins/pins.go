@@ -84,10 +84,12 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 	rows := map[uint64]*pb.PinnedMessage{}
 	for key, p := range conversation.Pins.Scan(v, nil) {
 		if req.Before == 0 || key.Seq < req.Before {
-			seqs, rows[key.Seq] = append(seqs, key.Seq), p
+			seqs = append(seqs, key.Seq)
+			rows[key.Seq] = p
 		}
 	}
-	bytes, visitor := 0, conversation.IsVisitor(v)
+	bytes := 0
+	visitor := conversation.IsVisitor(v)
 	v.PrefetchVisible(scope, v.EventsAt(seqs...), len(seqs))
 	resp := &pb.ListPinsResponse{}
 	for _, seq := range slices.Backward(seqs) {
@@ -102,7 +104,8 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 		if !visitor && conversation.SeesMembers(v, me) && !conversation.HasPerReaderVisibility(v) { // The Pinned event hides its author in the same cases.
 			item.By = conversation.Name(v, rows[seq].By)
 		}
-		if bytes += entity.EncodedSize(item); bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {
+		bytes += entity.EncodedSize(item)
+		if bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {
 			resp.More = true
 			break
 		}

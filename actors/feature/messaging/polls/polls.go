@@ -301,7 +301,8 @@ const maxCancelled = 100
 func drop(tx *entity.Tx, from, through uint64) {
 	n := 0
 	for key, poll := range polls.ScanRange(tx, pb.PollKey{Seq: from}, pb.PollKey{Seq: through + 1}) {
-		if n++; n > maxCancelled {
+		n++
+		if n > maxCancelled {
 			break
 		}
 		if poll.ClosesAt != 0 {

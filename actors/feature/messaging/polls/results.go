@@ -85,12 +85,15 @@ func voters(v *entity.View, req *pb.PollVotersRequest) (*pb.PollVotersResponse, 
 		return nil, err
 	}
 	page := pb.PollVoteKey{Seq: req.Seq, Member: uint32(from)}
-	resp, last, looked := &pb.PollVotersResponse{}, uint32(0), 0
+	resp := &pb.PollVotersResponse{}
+	last := uint32(0)
+	looked := 0
 	reader := conversation.NewReader(v, v.Caller())
 	rows := votes.ScanAfter(v, pb.PollVoteBySeq(req.Seq), page)
 	entity.Prefetch2(v, rows, limit, func(key pb.PollVoteKey, _ *pb.PollVote) { reader.PrefetchUser(conversation.Name(v, key.Member)) })
 	for key, vote := range rows {
-		if looked++; looked > limit || reader.BudgetExhausted() {
+		looked++
+		if looked > limit || reader.BudgetExhausted() {
 			resp.Cursor = entity.Cursor(uint64(last))
 			break
 		}

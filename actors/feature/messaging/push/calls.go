@@ -23,7 +23,8 @@ func onCallStarted(tx *entity.Tx, call *pb.CallStarted) error {
 		tag := &pb.PushNotice{ConversationId: call.ConversationId, Post: ringPost}
 		previous := d.find(tag).GetThrough()
 		n := d.with(tag, previous, previous+1)
-		n.Ring, n.NotBefore = &pb.PushRing{CallId: call.CallId, Video: call.Video, ExpiresAt: call.ExpiresAt}, 0
+		n.Ring = &pb.PushRing{CallId: call.CallId, Video: call.Video, ExpiresAt: call.ExpiresAt}
+		n.NotBefore = 0
 		d.markPending(tx, n, d.token.Provider == pb.PushAddress_WEB_PUSH && inForeground(tx) && active.Device == d.id)
 		return true
 	})
@@ -36,7 +37,8 @@ func onCallRingingStopped(tx *entity.Tx, call *pb.CallRingingStopped) error {
 		if n == nil || n.Ring.CallId != call.CallId {
 			return false
 		}
-		n.Ring, n.NotBefore = &pb.PushRing{CallId: call.CallId, Answered: call.State == pb.CallParticipant_JOINED}, 0
+		n.Ring = &pb.PushRing{CallId: call.CallId, Answered: call.State == pb.CallParticipant_JOINED}
+		n.NotBefore = 0
 		d.markPending(tx, n, false)
 		return true
 	})
@@ -50,7 +52,10 @@ func composeRing(v *entity.View, n *pb.PushNotice, seen *pb.PushPeekResponse) (o
 	switch rings := ttl >= time.Second && seen != nil && allowsRing(v, n.ConversationId, seen.Type); {
 	case rings && n.After < n.Through:
 		s, _ := user.PushSettings.Get(v)
-		out.Type, out.Video, out.ExpiresAt, out.Language = "ring", n.Ring.Video, n.Ring.ExpiresAt, s.GetLanguage()
+		out.Type = "ring"
+		out.Video = n.Ring.Video
+		out.ExpiresAt = n.Ring.ExpiresAt
+		out.Language = s.GetLanguage()
 		out.Title = ringTitle(v, n.ConversationId, seen)
 		return out, ringPhrase(n.Ring), ttl
 	case !rings && (n.Shown != 0 || n.Tried):

@@ -42,7 +42,8 @@ func loadViews(v entity.Viewer, notices []*pb.PushNotice) conversationViews {
 		}
 		at := slices.IndexFunc(asks, func(a *pb.PushPeekRequest) bool { return a.ConversationId == n.ConversationId })
 		if at < 0 {
-			at, asks = len(asks), append(asks, &pb.PushPeekRequest{ConversationId: n.ConversationId})
+			at = len(asks)
+			asks = append(asks, &pb.PushPeekRequest{ConversationId: n.ConversationId})
 		}
 		ask := asks[at]
 		if n.Post == 0 && n.After < n.Through {
@@ -204,7 +205,8 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	}
 	s, _ := user.PushSettings.Get(v)
 	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn, Target: d.target()}
-	seen, address := loadViews(v, []*pb.PushNotice{n})[n.ConversationId], d.address(v)
+	seen := loadViews(v, []*pb.PushNotice{n})[n.ConversationId]
+	address := d.address(v)
 	if address == nil {
 		return resp, nil
 	}
@@ -212,8 +214,12 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	if out == nil {
 		return resp, nil
 	}
-	resp.Phrase, resp.TtlSeconds = phrase, uint32(ttl/time.Second)
-	resp.Notification, resp.Address, resp.Language, resp.Tags = out, address, s.GetLanguage(), uint32(len(d.Notices))
+	resp.Phrase = phrase
+	resp.TtlSeconds = uint32(ttl / time.Second)
+	resp.Notification = out
+	resp.Address = address
+	resp.Language = s.GetLanguage()
+	resp.Tags = uint32(len(d.Notices))
 	resp.CollapseKey = collapseKey(v, out.Tag)
 	return resp, nil
 }
@@ -240,13 +246,15 @@ func composeNotice(v *entity.View, d device, n *pb.PushNotice, seen *pb.PushPeek
 			out.UserId = todo.show.By
 		}
 	default:
-		if out.Type = "retract"; n.Post == 0 {
+		out.Type = "retract"
+		if n.Post == 0 {
 			out.Seq = max(n.Shown, n.Through)
 		}
 		phrase = todo.phrase
 	}
 	if n.Reminder {
-		out.Seq, out.Post = n.Post, 0
+		out.Seq = n.Post
+		out.Post = 0
 	}
 	return out, phrase, ttl
 }

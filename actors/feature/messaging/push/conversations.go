@@ -59,7 +59,8 @@ func receivers(v *entity.View, req *pb.PushReceiversRequest) (*pb.PushReceiversR
 // who were mentioned or turned on SetNotifyAll.
 func recipientPage(v *entity.View, req *pb.PushReceiversRequest) (users []uint64, cursor uint64) {
 	add := func(number uint64) (more bool) {
-		if users = append(users, number); len(users) == receiversPage {
+		users = append(users, number)
+		if len(users) == receiversPage {
 			cursor = number
 		}
 		return cursor == 0
@@ -114,7 +115,8 @@ func mentionsAll(v entity.Viewer, after, through uint64) (found bool) {
 func eachMention(v entity.Viewer, after, through uint64, yield func(seq uint64, notified []uint32, row *pb.Mentions)) {
 	left := maxScanned
 	for key, row := range conversation.Mentions.ScanBefore(v, pb.MentionsKey{Seq: through + 1}) {
-		if left--; left < 0 || key.Seq <= after {
+		left--
+		if left < 0 || key.Seq <= after {
 			return
 		}
 		yield(key.Seq, row.Members[:min(len(row.Members), conversation.MaxMentionNotices.Of(v))], row)
@@ -150,7 +152,8 @@ func recordRetraction(tx *entity.Tx, from, through uint64) error {
 	var members []uint32
 	all := false
 	eachMention(tx, from-1, through, func(_ uint64, notified []uint32, row *pb.Mentions) {
-		members, all = withLatest(notified, members), all || row.All
+		members = withLatest(notified, members)
+		all = all || row.All
 	})
 	if all {
 		scheduleReview(tx, 0)
@@ -180,7 +183,8 @@ func scheduleReview(tx *entity.Tx, after uint64) {
 func reviewPage(tx *entity.Tx, req *pb.ReviewPushesRequest) (*pb.ReviewPushesResponse, error) {
 	var asks []*pb.PushReachableRequest
 	for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.CurrentMemberKey{User: req.After}) {
-		if asks = append(asks, &pb.PushReachableRequest{User: key.User}); len(asks) == receiversPage {
+		asks = append(asks, &pb.PushReachableRequest{User: key.User})
+		if len(asks) == receiversPage {
 			scheduleReview(tx, key.User)
 			break
 		}
@@ -210,7 +214,8 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	info, scope := conversation.Of(v), v.ReadScope(v.Caller())
+	info := conversation.Of(v)
+	scope := v.ReadScope(v.Caller())
 	resp := &pb.PushPeekResponse{
 		Type: info.Type, Name: info.Name, PageOf: info.PageOf, Discreet: conversation.Discreet(v, me), Read: conversation.ReadPosition(v, me).Seq,
 	}
@@ -239,7 +244,8 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
-	resp, scope := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, ParentId: conversation.Of(v).ParentId}, v.ReadScope(v.Caller())
+	resp := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, ParentId: conversation.Of(v).ParentId}
+	scope := v.ReadScope(v.Caller())
 	v.PrefetchVisible(scope, v.EventsAt(req.Shown...), len(req.Shown))
 	for _, seq := range req.Shown {
 		if _, sent, err := conversation.MessageWithin(v, seq, scope); err != nil || sent.Revoked {
@@ -261,7 +267,8 @@ func notifiesAll(v *entity.View) bool {
 
 // candidates returns the messages in (after, through] that could be pushed to a member, newest first.
 func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, through uint64) (all []*pb.PushPeekResponse_Message) {
-	large, posts := conversation.Of(v).Large, conversation.HasPosts(v)
+	large := conversation.Of(v).Large
+	posts := conversation.HasPosts(v)
 	add := func(seq uint64, mentions bool) {
 		e, sent, err := conversation.MessageWithin(v, seq, scope)
 		if err != nil || sent.Content == nil || e.By == me.UserId || conversation.IsQuiet(sent) {
@@ -271,7 +278,9 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 		if who := conversation.Originator(v, e); who != e.By {
 			next.Asker = who
 		} else if who == "" && !sent.System { // No author to block: ignore mentions, and attribute it to the user who added the reader.
-			if next.Asker, next.Mentions = conversation.Name(v, me.AddedBy), false; me.Added && next.Asker == "" && !notifiesAll(v) {
+			next.Asker = conversation.Name(v, me.AddedBy)
+			next.Mentions = false
+			if me.Added && next.Asker == "" && !notifiesAll(v) {
 				return // That user was erased, along with any block on them.
 			}
 		}
@@ -292,7 +301,8 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 		if !row.All && !slices.Contains(members, me.Number) {
 			return
 		}
-		if mentioning = append(mentioning, seq); !posts && len(all) < maxCandidates/2 { // Mentions in posts are pushed as activity notices.
+		mentioning = append(mentioning, seq)
+		if !posts && len(all) < maxCandidates/2 { // Mentions in posts are pushed as activity notices.
 			add(seq, true)
 		}
 	})
@@ -301,7 +311,8 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 			v.MessagesBefore(min(through, v.Head().Seq)+1, func(e *entity.Event) bool { return e.Seq > after && yield(e) })
 		}, maxScanned)
 		v.MessagesBefore(min(through, v.Head().Seq)+1, func(e *entity.Event) bool {
-			if left--; e.Seq > after && !slices.Contains(mentioning, e.Seq) {
+			left--
+			if e.Seq > after && !slices.Contains(mentioning, e.Seq) {
 				add(e.Seq, false)
 			}
 			return e.Seq > after+1 && left > 0 && len(all) < maxCandidates
@@ -334,7 +345,8 @@ func ttlOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocation
 // preview returns a message's truncated text. If the message has no text or is view-once, it returns a
 // phrase that names the content type instead.
 func preview(c *pb.Content) (text, phrase string) {
-	if text = oneLine(conversation.PersistentText(c), maxTextChars); text != "" {
+	text = oneLine(conversation.PersistentText(c), maxTextChars)
+	if text != "" {
 		return text, ""
 	}
 	switch c.Type.(type) {
@@ -371,7 +383,8 @@ func preview(c *pb.Content) (text, phrase string) {
 func oneLine(text string, most int) string {
 	var line strings.Builder
 	for _, r := range text {
-		if most--; most < 0 {
+		most--
+		if most < 0 {
 			line.WriteRune('…')
 			break
 		}

@@ -22,7 +22,8 @@ func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegrou
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	all, me := devices(tx), tx.Caller().Device
+	all := devices(tx)
+	me := tx.Caller().Device
 	old, _ := foreground.Get(tx)
 	switch {
 	case req.Foreground && len(all) > 0:
@@ -97,7 +98,8 @@ func beforePresenceChanged(tx *entity.Tx, req *pb.PresenceChangedRequest) error 
 	foreground.Delete(tx)
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, n := range d.Notices {
-			changed, n.Held = changed || n.Held, false
+			changed = changed || n.Held
+			n.Held = false
 		}
 		return changed
 	})

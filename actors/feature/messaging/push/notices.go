@@ -13,7 +13,8 @@ func onActivityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 	if changed.Notice == nil {
 		return nil
 	}
-	key, now := user.NoticeKey(changed.Notice), tx.Now().UnixMilli()
+	key := user.NoticeKey(changed.Notice)
+	now := tx.Now().UnixMilli()
 	row, _ := user.PostNotices.Get(tx, key)
 	change(tx, devices(tx), func(d device) bool {
 		tag := &pb.PushNotice{ConversationId: key.Conversation, Post: key.Post}

@@ -66,7 +66,8 @@ func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	all, resp := devices(tx), &pb.EnqueuePushResponse{}
+	all := devices(tx)
+	resp := &pb.EnqueuePushResponse{}
 	notices := make([]*pb.PushNotice, len(all))
 	for i, d := range all {
 		notices[i] = d.with(&pb.PushNotice{ConversationId: req.ConversationId}, req.News.GetAfter(), req.News.GetThrough())
@@ -82,7 +83,8 @@ func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse
 		} else if !d.consider(tx, n, seen[req.ConversationId], req.News.GetDeleted()) {
 			continue
 		}
-		if d.put(tx); d.next(tx) != nil {
+		d.put(tx)
+		if d.next(tx) != nil {
 			resp.Due = append(resp.Due, d.target())
 		} else if d.isThrottled(tx) {
 			resp.Slowed++
@@ -144,7 +146,8 @@ func (d device) find(like *pb.PushNotice) *pb.PushNotice {
 // is already pending and not held.
 func (d device) markPending(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 	d.Turns++
-	n.Turn, n.Held = d.Turns, hold && (n.Held || n.PendingSince == 0)
+	n.Turn = d.Turns
+	n.Held = hold && (n.Held || n.PendingSince == 0)
 	if n.PendingSince == 0 {
 		n.PendingSince = tx.Now().UnixMilli()
 	}
@@ -157,7 +160,10 @@ func (d device) markPending(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 
 // finish clears n's pending state, and removes n if it no longer needs to be tracked.
 func (d device) finish(v entity.Viewer, n *pb.PushNotice) {
-	n.After, n.PendingSince, n.Held, n.Tried = n.Through, 0, false, false
+	n.After = n.Through
+	n.PendingSince = 0
+	n.Held = false
+	n.Tried = false
 	if n.Shown == 0 && until(v, n.SilentUntil) == 0 {
 		d.remove(n)
 	}
@@ -222,14 +228,16 @@ func (d device) backoff(first time.Duration) time.Duration {
 // withdrawn, only security alerts get one immediate attempt, and then the token is deleted.
 func (d device) put(tx *entity.Tx) {
 	if !user.LastConsent(tx, purpose.Name).GetGiven() {
-		d.NotBefore, d.Reminders = 0, 0
+		d.NotBefore = 0
+		d.Reminders = 0
 		d.Notices = slices.DeleteFunc(d.Notices, func(n *pb.PushNotice) bool { return n.Alert == 0 || n.PendingSince == 0 || n.Tried })
 		if len(d.Notices) == 0 {
 			endTokens(tx, func(key pb.PushTokenKey, _ *pb.PushToken) bool { return key.Device == d.id })
 			return
 		}
 	}
-	key, req := pb.PushQueueKey{Device: d.id}, &pb.RemindPushRequest{DeviceId: d.id}
+	key := pb.PushQueueKey{Device: d.id}
+	req := &pb.RemindPushRequest{DeviceId: d.id}
 	old, _ := queues.Get(tx, key)
 	switch {
 	case len(d.Notices) == 0 && d.Unanswered == 0 && d.Refusals == 0 && d.pause(tx) == 0:
@@ -322,7 +330,8 @@ func recordResult(tx *entity.Tx, req *pb.RecordPushResultRequest) (*pb.RecordPus
 func (d device) refused(tx *entity.Tx, was *pb.PushNotice) {
 	d.Refusals++
 	if n := d.find(was); n != nil {
-		if n.After = max(n.After, was.Through); n.Turn == was.Turn && (n.Shown == 0 || was.After >= was.Through) {
+		n.After = max(n.After, was.Through)
+		if n.Turn == was.Turn && (n.Shown == 0 || was.After >= was.Through) {
 			d.finish(tx, n)
 		}
 	}
@@ -332,19 +341,28 @@ func (d device) refused(tx *entity.Tx, was *pb.PushNotice) {
 // attempt.
 func (d device) sent(tx *entity.Tx, req *pb.RecordPushResultRequest) {
 	if req.Outcome != pb.RecordPushResultRequest_OUTCOME_UNSPECIFIED {
-		d.Reminders, d.Refusals, d.Unanswered = 0, 0, d.Unanswered+1
+		d.Reminders = 0
+		d.Refusals = 0
+		d.Unanswered = d.Unanswered + 1
 	}
 	n := d.find(req.Notice)
 	if n == nil {
 		return
 	}
-	switch n.After = max(n.After, req.Notice.Through); {
+	n.After = max(n.After, req.Notice.Through)
+	switch {
 	case req.Outcome == pb.RecordPushResultRequest_RETRACTED:
-		n.Shown, n.Tried = 0, false
+		n.Shown = 0
+		n.Tried = false
 	case req.Outcome == pb.RecordPushResultRequest_SHOWN && n.Post != 0:
-		n.Shown, n.Preview, n.Tried = req.Notice.Through, req.Notice.Preview, false
+		n.Shown = req.Notice.Through
+		n.Preview = req.Notice.Preview
+		n.Tried = false
 	case req.Outcome == pb.RecordPushResultRequest_SHOWN:
-		n.Shown, n.Edited, n.Preview, n.Tried = req.Seq, req.Notice.Edited, req.Notice.Preview, false
+		n.Shown = req.Seq
+		n.Edited = req.Notice.Edited
+		n.Preview = req.Notice.Preview
+		n.Tried = false
 	}
 	// Throttle per notice, so that a busy group does not delay other chats. Do not throttle a notice that
 	// changed during the attempt, because the change may be a deletion.

@@ -105,7 +105,8 @@ func acceptSubscription(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, er
 
 // providers returns the push providers that are available to the tenant.
 func providers(g policy.Provider) []pb.PushAddress_Provider {
-	all, offer := []pb.PushAddress_Provider{pb.PushAddress_WEB_PUSH}, g.Policy().Push
+	all := []pb.PushAddress_Provider{pb.PushAddress_WEB_PUSH}
+	offer := g.Policy().Push
 	if offer.FCM {
 		all = append(all, pb.PushAddress_FCM)
 	}

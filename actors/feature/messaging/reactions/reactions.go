@@ -134,7 +134,8 @@ var anyText = policy.NewBool("reactions_of_any_text", false, policy.Setting[bool
 // except for keycaps and ℹ.
 func containsText(s string) bool {
 	const keycap = "\u20e3"
-	if s = strings.ReplaceAll(s, "\ufe0f", ""); s == "ℹ" || len(s) > 0 && s[1:] == keycap {
+	s = strings.ReplaceAll(s, "\ufe0f", "")
+	if s == "ℹ" || len(s) > 0 && s[1:] == keycap {
 		return false
 	}
 	return strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.L, unicode.N) }) || !oneEmoji(s)
@@ -265,7 +266,8 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 			continue
 		}
 		if !scope.Covers(all.Seq) {
-			if all = recount(v, seq, scope, &left); len(all.GetEmoji()) == 0 {
+			all = recount(v, seq, scope, &left)
+			if len(all.GetEmoji()) == 0 {
 				continue
 			}
 		}
@@ -318,12 +320,17 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 	if err != nil {
 		return nil, err
 	}
-	resp, scope, emoji := &pb.ReactionActorsResponse{}, v.ReadScope(v.Caller()), normalizeEmoji(req.Emoji)
-	reader, last, looked := conversation.NewReader(v, v.Caller()), uint32(0), 0
+	resp := &pb.ReactionActorsResponse{}
+	scope := v.ReadScope(v.Caller())
+	emoji := normalizeEmoji(req.Emoji)
+	reader := conversation.NewReader(v, v.Caller())
+	last := uint32(0)
+	looked := 0
 	rows := conversation.Reactions.ScanAfter(v, pb.ReactionBySeq(req.Seq), pb.ReactionKey{Seq: req.Seq, Member: uint32(after)})
 	entity.Prefetch2(v, rows, limit, func(key pb.ReactionKey, _ *pb.Reaction) { reader.PrefetchUser(conversation.Name(v, key.Member)) })
 	for key, r := range rows {
-		if looked++; looked > limit || reader.BudgetExhausted() {
+		looked++
+		if looked > limit || reader.BudgetExhausted() {
 			resp.Cursor = entity.Cursor(uint64(last))
 			break
 		}

@@ -23,7 +23,8 @@ func validateMention(_ *policy.Policy, e *pb.TextEntity) error {
 // recordMentions records an unread mention for each member that a new message mentions. In a large
 // conversation, where members may not be subscribed, the first few also receive a Mentioned event.
 func recordMentions(tx *entity.Tx, sent *pb.MessageSent) error {
-	members, all := mentioned(tx, tx.Head().Message, sent), conversation.MentionsAll(tx, sent)
+	members := mentioned(tx, tx.Head().Message, sent)
+	all := conversation.MentionsAll(tx, sent)
 	if len(members) == 0 && !all {
 		return nil
 	}

@@ -35,7 +35,8 @@ func missed(v *entity.View, m *pb.Member, req *pb.StateRequest, resp *pb.StateRe
 	c := missedEvents{view: v, scope: conversation.DeliveredScope(v, m), since: req.Since, limit: int(req.Limit), bytes: missedBytes}
 	c.readBackwards(last)
 	slices.Reverse(c.events)
-	resp.Events, resp.More = c.events, c.more
+	resp.Events = c.events
+	resp.More = c.more
 }
 
 // droppedSince reports whether events committed after revision since may have been deleted. The revisions
@@ -79,7 +80,8 @@ func (c *missedEvents) readBackwards(last uint64) {
 		}
 		gap := above != 0
 		c.view.Events(in.From, through, true, func(e *entity.Event) bool {
-			if c.done = e.Revision <= c.since; c.done {
+			c.done = e.Revision <= c.since
+			if c.done {
 				return false
 			}
 			if gap {
@@ -108,7 +110,8 @@ func (c *missedEvents) add(e *entity.Event) bool {
 		return true
 	}
 	wire := seen.Wire()
-	if c.bytes -= entity.EncodedSize(wire); c.bytes < 0 && len(c.events) > 0 {
+	c.bytes -= entity.EncodedSize(wire)
+	if c.bytes < 0 && len(c.events) > 0 {
 		c.more, c.done = true, true
 		return false
 	}

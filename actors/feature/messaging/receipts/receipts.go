@@ -56,7 +56,8 @@ func markRead(tx *entity.Tx, req *pb.MarkReadRequest) (*pb.MarkReadResponse, err
 	if err != nil {
 		return nil, err
 	}
-	at, to := conversation.ReadPosition(&tx.View, me), conversation.MessageAt(&tx.View, req.Seq)
+	at := conversation.ReadPosition(&tx.View, me)
+	to := conversation.MessageAt(&tx.View, req.Seq)
 	if to.Ordinal > at.Ordinal {
 		at = to
 		conversation.AdvanceMarker(tx, me, at)
@@ -72,7 +73,8 @@ func markDelivered(tx *entity.Tx, req *pb.MarkDeliveredRequest) (*pb.MarkDeliver
 	if err != nil {
 		return nil, err
 	}
-	at, to := delivered(&tx.View, me, conversation.ReadPosition(&tx.View, me)), conversation.MessageAt(&tx.View, req.Seq).Seq
+	at := delivered(&tx.View, me, conversation.ReadPosition(&tx.View, me))
+	to := conversation.MessageAt(&tx.View, req.Seq).Seq
 	if to > at {
 		at = to
 		row := conversation.Markers.Edit(tx, markerKey(me.Number))

@@ -52,7 +52,8 @@ func readLog(v *entity.View) *logSummary {
 		if ok && sent.Revoked || conversation.IsQuiet(sent) || conversation.IsRestrictedPost(v, e.Seq) {
 			return true
 		}
-		log.ordinals, log.seqs = append(log.ordinals, e.Ordinal()), append(log.seqs, e.Seq)
+		log.ordinals = append(log.ordinals, e.Ordinal())
+		log.seqs = append(log.seqs, e.Seq)
 		if row, found := conversation.Mentions.Get(v, pb.MentionsKey{Seq: e.Seq}); row.GetAll() {
 			log.mentions[0] = append(log.mentions[0], e.Ordinal())
 		} else if found {

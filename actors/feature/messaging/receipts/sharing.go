@@ -39,7 +39,8 @@ func sharePage(tx *entity.Tx, req *pb.SharePageRequest) (*pb.SharePageResponse, 
 }
 
 func tellConversations(tx *entity.Tx, row *pb.ReceiptSetting, after uint64) {
-	left, last := shareBatch, after
+	left := shareBatch
+	last := after
 	for key, d := range user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}) {
 		if left == 0 {
 			tx.Continue(&pb.SharePageRequest{After: last, Change: row.Changes})

@@ -37,7 +37,8 @@ const withCommands, withoutCommands = true, false
 // lastAt returns the time of the last message that m may read, or 0. Restricted posts count only for their
 // author, because checking their audience would require querying other entities.
 func lastAt(v *entity.View, m *pb.Member) int64 {
-	head, scope := v.Head(), conversation.UnclearedScope(m)
+	head := v.Head()
+	scope := conversation.UnclearedScope(m)
 	if conversation.HasPosts(v) {
 		scope.Hidden = func(seq uint64) bool {
 			if !conversation.IsRestrictedPost(v, seq) {

@@ -69,7 +69,8 @@ func newThreadBudget(v *entity.View, ids []uint64) threadBudget {
 
 // allot sets the thread, row and comment limits in req.
 func (f threadBudget) allot(req *pb.SearchPartRequest) {
-	req.Threads, req.Max.Comments = f.share, max(minComments, pageComments/uint32(2+2*f.discussed))
+	req.Threads = f.share
+	req.Max.Comments = max(minComments, pageComments/uint32(2+2*f.discussed))
 	if n, is := f.threads[req.ConversationId]; is {
 		req.Max.Rows = max(req.Max.Rows, pageRows/uint32(len(f.threads)))
 		req.Max.Comments = max(req.Max.Comments, pageComments*min(n, f.share)/max(1, f.searched))
@@ -82,7 +83,8 @@ func threads(v *entity.View, _ *pb.SearchThreadsRequest) (*pb.SearchThreadsRespo
 	}
 	resp := &pb.SearchThreadsResponse{}
 	for range conversation.Commented.Scan(v, nil) {
-		if resp.Threads++; resp.Threads == latestThreads {
+		resp.Threads++
+		if resp.Threads == latestThreads {
 			break
 		}
 	}
@@ -95,14 +97,17 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 	if _, member := conversation.Member(v, v.Caller().User); !member {
 		return
 	}
-	posts, end, spent := resp.Found, endOf(v, req), &pb.SearchCost{}
+	posts := resp.Found
+	end := endOf(v, req)
+	spent := &pb.SearchCost{}
 	first, left := threadRange(req, end)
 	prefetched := prefetchThreads(v, scope, req)
 	defer func() {
 		resp.Cost.Misses, resp.Cost.Bytes = resp.Cost.Misses+spent.Misses, resp.Cost.Bytes+spent.Bytes
 	}()
 	giveUp := func(before *pb.FoundMessage) {
-		if resp.OlderComments = req.Threads != 0; req.Threads == 0 {
+		resp.OlderComments = req.Threads != 0
+		if req.Threads == 0 {
 			resp.Stopped = before
 		}
 	}
@@ -111,7 +116,8 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 			posts = posts[1:]
 		}
 		wanted := int(req.Limit) - (len(resp.Found) - len(posts))
-		if left--; wanted <= 0 || key.Seq < resp.Stopped.GetSeq() || left < 0 {
+		left--
+		if wanted <= 0 || key.Seq < resp.Stopped.GetSeq() || left < 0 {
 			resp.OlderComments = left < 0
 			return
 		}
@@ -120,12 +126,14 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 		}
 		post := v.Event(key.Seq)
 		if post == nil { // The post has just expired.
-			if spent.Comments++; spent.Comments > pageComments {
+			spent.Comments++
+			if spent.Comments > pageComments {
 				return
 			}
 			continue
 		}
-		at, most := v.EventTime(post).UnixMilli(), req.Max
+		at := v.EventTime(post).UnixMilli()
+		most := req.Max
 		if at < req.Since {
 			return
 		}
@@ -139,9 +147,12 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 			if !ok {
 				said = inThread(v, threadRequest(v, req, key.Seq, wanted, most.Comments-min(spent.Comments, most.Comments)), post)
 			}
-			resp.Found, resp.Unindexed = append(resp.Found, said.GetFound()...), resp.Unindexed+said.GetUnindexed()
+			resp.Found = append(resp.Found, said.GetFound()...)
+			resp.Unindexed = resp.Unindexed + said.GetUnindexed()
 			read := said.GetCost()
-			spent.Comments, spent.Misses, spent.Bytes = spent.Comments+read.GetComments(), spent.Misses+read.GetMisses(), spent.Bytes+read.GetBytes()
+			spent.Comments = spent.Comments + read.GetComments()
+			spent.Misses = spent.Misses + read.GetMisses()
+			spent.Bytes = spent.Bytes + read.GetBytes()
 			if said.GetStopped() != nil {
 				giveUp(said.Stopped)
 				return

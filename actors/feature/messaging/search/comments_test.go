@@ -30,7 +30,8 @@ func (n *node) excerpts(user string, in uint64, sought *pb.SearchFilter, limit u
 
 func TestComments_FoundOnceAtPostPosition(t *testing.T) {
 	n := newNode(t)
-	in, group := n.tribe("ann", "bob"), n.group("ann", "bob")
+	in := n.tribe("ann", "bob")
+	group := n.group("ann", "bob")
 	var want []string
 	var threads []uint64
 	for i := range 3 {
@@ -155,7 +156,8 @@ func TestComments_PageCanEndInsideThread(t *testing.T) {
 	n.catchUp()
 	ask := &pb.SearchPartRequest{ConversationId: in, Filter: &pb.SearchFilter{Words: "needle"}, Limit: 9, Max: &pb.SearchCost{Rows: 9, Misses: 9, Fresh: 64, Bytes: 1 << 20, Comments: 64}}
 	first := do[*pb.SearchPartResponse](n, "ann", ask)
-	ask.BeforeSeq, ask.BeforeComment = first.Stopped.GetSeq()+1, first.Stopped.GetComment()
+	ask.BeforeSeq = first.Stopped.GetSeq() + 1
+	ask.BeforeComment = first.Stopped.GetComment()
 	if second := do[*pb.SearchPartResponse](n, "ann", ask); ask.BeforeComment == 0 || len(first.Found) != 1 || len(second.Found) != 2 || second.Stopped != nil {
 		t.Errorf("the first part is %v, and the second %v; want the comment only in the second", first, second)
 	}
@@ -181,7 +183,8 @@ func TestComments_TribesSharePageBudget(t *testing.T) {
 
 func TestComments_LongThreadDoesNotStarveSmallTribe(t *testing.T) {
 	n := newNode(t)
-	small, busy := n.tribe("ann", "bob"), do[*pb.CreateTribeResponse](n, "bob", &pb.CreateTribeRequest{RequestId: "1", Name: "Busy"}).ConversationId
+	small := n.tribe("ann", "bob")
+	busy := do[*pb.CreateTribeResponse](n, "bob", &pb.CreateTribeRequest{RequestId: "1", Name: "Busy"}).ConversationId
 	for range 200 {
 		n.say("bob", n.discuss("bob", busy, "news", pb.Readers_MEMBERS), 1, "hay")
 	}

@@ -13,7 +13,8 @@ import (
 // textOf returns the searchable text of c. Spoilers are excluded, because a match would reveal them.
 func textOf(c *pb.Content) string {
 	link := conversation.LinkOf(c)
-	text, address := conversation.PlainText(conversation.MaskSpoilers(c)), link.GetUrl()
+	text := conversation.PlainText(conversation.MaskSpoilers(c))
+	address := link.GetUrl()
 	if c.GetText() != nil {
 		address = "" // The text already contains it.
 	}
@@ -63,9 +64,12 @@ const (
 
 // excerpt returns the text around the first match, and the positions of the matches within it.
 func excerpt(text string, found []text.Span) (string, []*pb.FoundWord) {
-	from, before, after := 0, "", ""
+	from := 0
+	before := ""
+	after := ""
 	if len(found) > 0 && utf8.RuneCountInString(text[:found[0].From]) > 2*leadChars {
-		from, before = found[0].From, "…"
+		from = found[0].From
+		before = "…"
 		for range leadChars {
 			_, size := utf8.DecodeLastRuneInString(text[:from])
 			from -= size
@@ -83,7 +87,9 @@ func excerpt(text string, found []text.Span) (string, []*pb.FoundWord) {
 	var words []*pb.FoundWord
 	last := from
 	for _, s := range found {
-		if s.From, s.To = max(s.From, last), min(s.To, to); s.From < s.To && len(words) < maxMarked { // Two phrases may overlap.
+		s.From = max(s.From, last)
+		s.To = min(s.To, to)
+		if s.From < s.To && len(words) < maxMarked { // Two phrases may overlap.
 			words = append(words, &pb.FoundWord{Offset: units(before) + units(text[from:s.From]), Length: units(text[s.From:s.To])})
 			last = s.To
 		}

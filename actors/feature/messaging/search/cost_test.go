@@ -61,7 +61,8 @@ func TestCost_SlowQueryTimesOut(t *testing.T) {
 // BenchmarkTribe looks for a word that is in none of 8,000 posts of 500 authors, nor in the five comments under 200 of them.
 func BenchmarkTribe(b *testing.B) {
 	n := newNode(b)
-	in, author := n.tribe("ann", "eve"), func(i int) string { return fmt.Sprint("author", i%500) }
+	in := n.tribe("ann", "eve")
+	author := func(i int) string { return fmt.Sprint("author", i%500) }
 	for i := range 500 {
 		do[*pb.JoinResponse](n, author(i), &pb.JoinRequest{ConversationId: in})
 	}

@@ -72,7 +72,10 @@ func rate(v *entity.View, req *pb.RateDialogRequest) (*pb.RateDialogResponse, er
 		return resp, nil
 	}
 	var own []uint64
-	w := &scanner{v: v, phrases: &text.Query{}, author: me.Number, yield: func(seq uint64) bool { own = append(own, seq); return true }}
+	w := &scanner{v: v, phrases: &text.Query{}, author: me.Number, yield: func(seq uint64) bool {
+		own = append(own, seq)
+		return true
+	}}
 	w.budget = &pb.SearchCost{Rows: ratedBlocks, Misses: minMisses, Fresh: minFresh, Bytes: 8 * minBytes}
 	w.run(me.Readable, v.Head().Seq+1)
 	for counted := 0; counted < len(own); {

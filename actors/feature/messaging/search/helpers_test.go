@@ -82,7 +82,8 @@ func (n *node) start(withIndex bool) {
 	n.Helper()
 	reg, err := registry()
 	n.must(err)
-	log, fatal := slog.New(slog.DiscardHandler), func(err error) { panic(err) }
+	log := slog.New(slog.DiscardHandler)
+	fatal := func(err error) { panic(err) }
 	n.db, err = storage.Open(storage.Config{FS: n.disk, Dir: "store", MemTableBytes: 1 << 20, Fatal: fatal, Logger: log})
 	n.must(err)
 	hooked := storage.SyncHook(n.disk, func() {
@@ -94,7 +95,8 @@ func (n *node) start(withIndex bool) {
 	n.must(err)
 	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, TrustClock: true, Log: log, Tenants: map[string]*policy.Policy{"acme": &n.policy, "other": &n.policy}, Fatal: fatal, IndexPaused: func() bool { return true }}
 	if withIndex {
-		cfg.Index, cfg.MaxIndexJobs = slowIndex{n.index, &n.clock}, n.maxJobs
+		cfg.Index = slowIndex{n.index, &n.clock}
+		cfg.MaxIndexJobs = n.maxJobs
 	}
 	n.reader, err = host.Open(cfg)
 	n.must(err)
@@ -225,7 +227,8 @@ func (n *node) findAll(user string, in uint64, sought *pb.SearchFilter, limit ui
 		if in == 0 {
 			req = &pb.SearchMessagesRequest{Filter: sought, Cursor: last.GetCursor(), Limit: limit}
 		}
-		if last = do[*pb.SearchMessagesResponse](n, user, req); pages > 10_000 {
+		last = do[*pb.SearchMessagesResponse](n, user, req)
+		if pages > 10_000 {
 			n.Fatalf("the pages of %v do not end", sought)
 		}
 		all = append(all, last.Found...)

@@ -144,7 +144,8 @@ func (u *indexUpdate) change(from, through uint64) {
 			return false
 		})
 	}
-	first, end := from/blockSeqs+1, through/blockSeqs
+	first := from/blockSeqs + 1
+	end := through / blockSeqs
 	if first >= end {
 		u.reindex(from, through)
 		return
@@ -180,7 +181,8 @@ func (u *indexUpdate) invalidate(b *block, from, through uint64) {
 		b.rows = new([buckets][]byte)
 		for bucket := range byte(buckets) {
 			b.rows[bucket] = u.v.IndexRow(blockKey(bucket, from/blockSeqs))
-			u.bytes, u.rowBytes = u.bytes+len(b.rows[bucket]), u.rowBytes+len(b.rows[bucket])
+			u.bytes = u.bytes + len(b.rows[bucket])
+			u.rowBytes = u.rowBytes + len(b.rows[bucket])
 		}
 	}
 	for seq := from; seq <= through; seq++ {
@@ -193,7 +195,8 @@ func (u *indexUpdate) read(b *block, from, through uint64) {
 	u.bytes += blockSeqs // Charge a minimum cost, even for an empty range.
 	skim(u.v, from, through, func(seq uint64, author uint32, body []byte) bool {
 		sent := messageIn(body)
-		if u.bytes += len(body); sent.GetContent() == nil || !b.entered.add(byte(seq)) {
+		u.bytes += len(body)
+		if sent.GetContent() == nil || !b.entered.add(byte(seq)) {
 			return true
 		}
 		if author != 0 {
@@ -330,7 +333,8 @@ func appendPosting(row, term []byte, set offsetSet) []byte {
 func (p *postings) add(term []byte, seq uint64) (isNew bool) {
 	i, ok := p.places[string(term)]
 	if !ok {
-		i, p.all = len(p.all), append(p.all, postingList{term: string(term)})
+		i = len(p.all)
+		p.all = append(p.all, postingList{term: string(term)})
 		p.places[p.all[i].term] = i
 	}
 	return p.all[i].set.add(byte(seq))

@@ -46,7 +46,8 @@ func TestIndex_FloodDoesNotStarveOthers(t *testing.T) {
 			n.tenant = acme
 			n.slowly(7)
 			n.say("ann", n.group("ann"), 40, "heron")
-			if n.slowly(3); !n.indexHas("heron") {
+			n.slowly(3)
+			if !n.indexHas("heron") {
 				t.Error("40 short messages wait for the flood that came before them")
 			}
 			if status, _ := n.host.IndexStatus(); status.Behind == 0 {
@@ -69,7 +70,8 @@ func TestIndex_BacklogSurvivesPowerCut(t *testing.T) {
 	n.stop()
 	n.disk = n.disk.CrashClone(vfs.CrashCloneCfg{})
 	n.start(true)
-	if n.catchUp(); n.indexHas("secret") {
+	n.catchUp()
+	if n.indexHas("secret") {
 		t.Error("the index keeps a word that was revoked before the power cut")
 	}
 	n.wantFound("ann", "heron", 40)
@@ -105,7 +107,8 @@ func TestIndex_DropsDeletedWordsWhileBacklogIsFull(t *testing.T) {
 	do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: seq})
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	if n.must(n.reader.CleanIndex(ctx, 0)); n.indexHas("secret") {
+	n.must(n.reader.CleanIndex(ctx, 0))
+	if n.indexHas("secret") {
 		t.Error("the index has the revoked word")
 	}
 	n.catchUp()
@@ -123,7 +126,8 @@ func TestIndex_DropsClearedBlocksWithoutReading(t *testing.T) {
 	n.catchUp()
 	seq := n.say("ann", in, 1, "ebb")
 	do[*pb.ClearDirectResponse](n, "ann", &pb.ClearDirectRequest{ConversationId: in})
-	view, index := n.db.Snapshot(), n.index.Snapshot()
+	view := n.db.Snapshot()
+	index := n.index.Snapshot()
 	counted := &countingReader{Reader: index}
 	news := &entity.IndexDelta{Changes: []uint64{seq + 1}}
 	_, _, err := n.host.Registry.UpdateIndex(n.host.Registry.Indexer().Index, view, counted, entity.Conversation(n.tenant, in), news)
@@ -131,7 +135,8 @@ func TestIndex_DropsClearedBlocksWithoutReading(t *testing.T) {
 	if counted.rows < 32 || counted.rows > 2*32+1 {
 		t.Errorf("%d rows of the index were read, want those of the first and the last block", counted.rows)
 	}
-	if n.catchUp(); n.indexHas("ebb") {
+	n.catchUp()
+	if n.indexHas("ebb") {
 		t.Error("the index has words that were cleared")
 	}
 }

@@ -74,7 +74,8 @@ func (g *randomWorkload) text() (content *pb.Content, word string) {
 
 // act does something. Much of it is refused, which changes nothing.
 func (g *randomWorkload) act() {
-	who, in := players[g.rng.IntN(len(players))], g.groups[min(g.rng.IntN(5), 2)]
+	who := players[g.rng.IntN(len(players))]
+	in := g.groups[min(g.rng.IntN(5), 2)]
 	old := sentMessage{in: in, by: who}
 	if len(g.said) > 0 {
 		old = g.said[g.rng.IntN(len(g.said))]
@@ -119,7 +120,8 @@ func (g *randomWorkload) history(who string) (all []*pb.FoundMessage) {
 			page := do[*pb.HistoryResponse](g.node, who, &pb.HistoryRequest{ConversationId: d.ConversationId, Where: &pb.HistoryRequest_After{After: after}, Limit: 100})
 			for _, e := range page.Events {
 				var sent pb.MessageSent
-				if after = e.Seq; e.Type == 0x10 && proto.Unmarshal(e.Body, &sent) == nil && sent.Content != nil {
+				after = e.Seq
+				if e.Type == 0x10 && proto.Unmarshal(e.Body, &sent) == nil && sent.Content != nil {
 					all = append(all, &pb.FoundMessage{ConversationId: d.ConversationId, Seq: e.Seq, At: e.At, By: e.By, Excerpt: sent.Content.GetText().Text})
 				}
 			}
@@ -243,7 +245,8 @@ func TestIndex_MissesNoRevocation(t *testing.T) {
 			n.say("ann", in, 40, "tide")
 			n.catchUp()
 			miss(n, func() { do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: secret}) })
-			if n.catchUp(); n.indexHas("secret") || !n.indexHas("tide") {
+			n.catchUp()
+			if n.indexHas("secret") || !n.indexHas("tide") {
 				t.Error("the index is not that of the log")
 			}
 		})
@@ -302,7 +305,8 @@ func TestIndex_DropsExpiredBlocks(t *testing.T) {
 	for n.skip(30 * time.Hour); n.logHas(in, last, "ebb"); { // They expire in pages.
 		n.skip(time.Second)
 	}
-	if n.catchUp(); n.indexHas("ebb") {
+	n.catchUp()
+	if n.indexHas("ebb") {
 		t.Error("the index has words that have expired")
 	}
 	n.wantFound("ann", "flood", 40)
@@ -391,7 +395,8 @@ func TestIndex_DiscardedOnCorruption(t *testing.T) {
 			refused++
 		}
 	}
-	if n.catchUp(); refused == 0 || n.index.Damaged() {
+	n.catchUp()
+	if refused == 0 || n.index.Damaged() {
 		t.Fatalf("%d searches have met the damage, and it is still there: %v", refused, n.index.Damaged())
 	}
 	n.wantFound("ann", "ask", 600)
@@ -418,7 +423,8 @@ func TestSearch_FindsMessageWithTooManyTerms(t *testing.T) {
 	}
 	seq := n.say("ann", in, 1, words.String()+"kingfisher")
 	n.say("ann", in, 40, "heron")
-	if n.catchUp(); n.indexHas("kingfisher") || !n.indexHas("heron") {
+	n.catchUp()
+	if n.indexHas("kingfisher") || !n.indexHas("heron") {
 		t.Error("the index has all its terms, or lacks those of another message")
 	}
 	n.wantFound("ann", "kingfisher", 1)
@@ -517,7 +523,8 @@ func TestIndex_EditsReadEachBlockOnce(t *testing.T) {
 		t.Skip("slow")
 	}
 	n := newNode(t)
-	in, rng := n.group("eve"), rand.New(rand.NewPCG(1, 2))
+	in := n.group("eve")
+	rng := rand.New(rand.NewPCG(1, 2))
 	var last uint64
 	for range 2*256 + 40 {
 		var words []byte

@@ -58,16 +58,19 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 		return nil, entity.ErrInvalidCursor
 	}
 	all, next := candidatesAfter(v, place[0], place[1])
-	owner, username := place[2], strings.TrimPrefix(strings.TrimSpace(norm.NFKC.String(req.Words)), "@")
+	owner := place[2]
+	username := strings.TrimPrefix(strings.TrimSpace(norm.NFKC.String(req.Words)), "@")
 	var first []nameCandidate
 	if req.Cursor == "" { // Only first pages count toward the username lookup limit.
 		found := entity.AskOptional[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: username}) // Most queries are not a username.
 		if id := found.GetUserId(); id != "" {
-			owner, first = v.Person(id).Number, []nameCandidate{{userID: id}}
+			owner = v.Person(id).Number
+			first = []nameCandidate{{userID: id}}
 		}
 	}
 	all = append(first, slices.DeleteFunc(all, func(k nameCandidate) bool { return k.userID != "" && v.Person(k.userID).Number == owner })...)
-	if all = describe(v, all); len(first) > 0 && all[0].person != nil {
+	all = describe(v, all)
+	if len(first) > 0 && all[0].person != nil {
 		all[0].person.Username = cmp.Or(all[0].person.Username, username) // The card may omit the username.
 	}
 	resp := named(all, exactly, next, owner)
@@ -98,7 +101,8 @@ func candidatesAfter(v *entity.View, list, after uint64) (all []nameCandidate, n
 		if wanted {
 			all = append(all, k)
 		}
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			next = &k
 		}
 		return left > 0
@@ -207,7 +211,8 @@ func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersRes
 	}
 	chunks := slices.Chunk(list.UserIds, maxNamed/2)
 	entity.Prefetch(v, chunks, len(list.UserIds), func(ids []string) { cards(ids) })
-	resp, last := &pb.SearchMembersResponse{Cursor: list.Cursor}, ""
+	resp := &pb.SearchMembersResponse{Cursor: list.Cursor}
+	last := ""
 	for ids := range chunks {
 		if len(resp.People) >= maxNamed/2 {
 			resp.Cursor = entity.Cursor(v.Person(last).Number)

@@ -49,7 +49,8 @@ func (s *offsetSet) descending() iter.Seq[byte] {
 		for i := len(s) - 1; i >= 0; i-- {
 			for word := s[i]; word != 0; {
 				top := bits.Len64(word) - 1
-				if word &^= 1 << top; !yield(byte(i*64 + top)) {
+				word &^= 1 << top
+				if !yield(byte(i*64 + top)) {
 					return
 				}
 			}

@@ -19,7 +19,8 @@ const minThreadRows = firstBlocks * filteredBlockRows
 
 // prefetchParts searches the given conversations, and returns the results by ID.
 func (p *page) prefetchParts(v *entity.View, ids []uint64, forums threadBudget) map[uint64]*pb.SearchPartResponse {
-	parts, shares := map[uint64]*pb.SearchPartResponse{}, uint32(len(ids))
+	parts := map[uint64]*pb.SearchPartResponse{}
+	shares := uint32(len(ids))
 	entity.Prefetch(v, slices.Values(ids), len(ids), func(id uint64) {
 		req := p.partIn(id, len(ids))
 		if most := req.Max; id != p.from.id { // The cursor's conversation may have ended the last page, so it keeps its budget.
@@ -49,8 +50,11 @@ func (w *scanner) prefetch(r *lazyScope, req *pb.SearchPartRequest, comments boo
 // regardless of their text.
 func (w *scanner) prefetchFilter(intervals []*pb.Interval, before uint64) {
 	conversation.PrefetchPostFilter(w.v, w.access, func(yield func(seq uint64, author uint32) bool) {
-		more, through, first := true, indexedThrough(w.v), w.v.FirstSince(w.since)
-		fresh, blocks := w.budget.GetFresh(), uint64(w.budget.GetRows()/filteredBlockRows)+1
+		more := true
+		through := indexedThrough(w.v)
+		first := w.v.FirstSince(w.since)
+		fresh := w.budget.GetFresh()
+		blocks := uint64(w.budget.GetRows()/filteredBlockRows) + 1
 		for _, in := range slices.Backward(intervals) {
 			last := before - 1
 			if in.Through != 0 {
@@ -63,7 +67,8 @@ func (w *scanner) prefetchFilter(intervals []*pb.Interval, before uint64) {
 				fresh, more = fresh-1, yield(seq, author)
 				return more
 			})
-			from, last := max(in.From, first), min(last, through)
+			from := max(in.From, first)
+			last = min(last, through)
 			if from > last {
 				continue
 			}
@@ -106,10 +111,12 @@ func prefetchThreads(v *entity.View, scope entity.ReadScope, req *pb.SearchPartR
 // commentedPosts yields the posts that addComments would visit if their threads were empty.
 func commentedPosts(v *entity.View, req *pb.SearchPartRequest) iter.Seq[*entity.Event] {
 	return func(yield func(*entity.Event) bool) {
-		end, spent := endOf(v, req), uint32(0)
+		end := endOf(v, req)
+		spent := uint32(0)
 		first, left := threadRange(req, end)
 		for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: first}) {
-			if left--; left < 0 || spent >= req.Max.GetComments() {
+			left--
+			if left < 0 || spent >= req.Max.GetComments() {
 				return
 			}
 			switch post := v.Event(key.Seq); {

@@ -13,7 +13,8 @@ import (
 // Scripts have no index, so they do not cover the prefetching of indexed posts and comments.
 func TestPrefetch_SeveralStoresFindTheSame(t *testing.T) {
 	n := newNode(t)
-	tribe, author := n.tribe("ann", "eve"), func(i int) string { return fmt.Sprint("author", i) }
+	tribe := n.tribe("ann", "eve")
+	author := func(i int) string { return fmt.Sprint("author", i) }
 	for i := range 8 {
 		do[*pb.JoinResponse](n, author(i), &pb.JoinRequest{ConversationId: tribe})
 		n.say(author(i), tribe, 40, "queue")
@@ -23,14 +24,19 @@ func TestPrefetch_SeveralStoresFindTheSame(t *testing.T) {
 			n.say(author(j), thread, 6, "which harbor?")
 		}
 		n.say("eve", n.group("eve"), 2, "harbor")
-		if n.settle(); i == 6 {
+		n.settle()
+		if i == 6 {
 			n.catchUp() // The last author's messages stay unindexed.
 		}
 	}
 	do[*pb.BlockResponse](n, author(1), &pb.BlockRequest{UserId: "eve"})
 	n.settle()
-	rows, index := n.db.Snapshot(), n.index.Snapshot()
-	defer func() { n.must(rows.Close()); n.must(index.Close()) }()
+	rows := n.db.Snapshot()
+	index := n.index.Snapshot()
+	defer func() {
+		n.must(rows.Close())
+		n.must(index.Close())
+	}()
 	stores := featuretest.Loopback{Stores: 4, Rows: rows, Env: entity.Env{Now: n.clock.Now(), Policy: &n.policy, Index: index}}
 	for _, words := range []string{"harbor", "harbro"} {
 		req := &pb.SearchMessagesRequest{Filter: &pb.SearchFilter{Words: words}}
@@ -41,7 +47,8 @@ func TestPrefetch_SeveralStoresFindTheSame(t *testing.T) {
 			if stores.RoundTrips > entity.MaxExtraRoundTrips {
 				t.Errorf("%s: a page takes %d round trips, want at most %d", words, stores.RoundTrips, entity.MaxExtraRoundTrips)
 			}
-			got, req.Cursor = append(got, page.Found...), page.Cursor
+			got = append(got, page.Found...)
+			req.Cursor = page.Cursor
 		}
 		if len(want) < 100 || !slices.EqualFunc(got, want, func(a, b *pb.FoundMessage) bool { return a.String() == b.String() }) {
 			t.Errorf("%s: four stores find %d messages, want the same %d as one store", words, len(got), len(want))

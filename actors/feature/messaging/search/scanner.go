@@ -64,7 +64,8 @@ func (w *scanner) run(intervals []*pb.Interval, before uint64) {
 
 // inLog scans the unindexed messages in [from, last], and reports whether to continue.
 func (w *scanner) inLog(from, last uint64) (goOn bool) {
-	if goOn = true; from > last {
+	goOn = true
+	if from > last {
 		return true
 	}
 	skim(w.v, from, last, func(seq uint64, author uint32, body []byte) bool {
@@ -72,7 +73,8 @@ func (w *scanner) inLog(from, last uint64) (goOn bool) {
 			w.unindexed += seq - from + 1
 			return false
 		}
-		if w.effort.Fresh++; w.hides(seq, author) || w.author != 0 && author != w.author {
+		w.effort.Fresh++
+		if w.hides(seq, author) || w.author != 0 && author != w.author {
 			return true
 		}
 		if sent := messageIn(body); w.hasLeft() && sent.GetEdited() != 0 || w.mayHave(sent.GetContent(), len(body)) {
@@ -97,7 +99,8 @@ func (w *scanner) hides(seq uint64, author uint32) bool {
 // mayHave reports whether an unindexed message matches the query's words and kind.
 func (w *scanner) mayHave(c *pb.Content, bytes int) bool {
 	text := textOf(c)
-	if w.read(text, bytes); c == nil || !hasKind(c, w.kind) {
+	w.read(text, bytes)
+	if c == nil || !hasKind(c, w.kind) {
 		return false
 	}
 	_, has := w.phrases.Match(text)
@@ -118,7 +121,8 @@ func (w *scanner) inIndex(from, last uint64) bool {
 	words := w.lookups()
 	rows := uint32(len(words)) // A fixed cost per block, because the actual reads depend on hidden messages.
 	if w.filtered {
-		if rows = filteredBlockRows; w.since > 0 {
+		rows = filteredBlockRows
+		if w.since > 0 {
 			from = max(from, w.v.FirstSince(w.since))
 		}
 	}
@@ -135,7 +139,8 @@ func (w *scanner) inIndex(from, last uint64) bool {
 			}
 			base := (first + uint64(i)) * blockSeqs
 			for offset := range set.descending() {
-				seq, before := base+uint64(offset), w.effort.Bytes
+				seq := base + uint64(offset)
+				before := w.effort.Bytes
 				if from <= seq && seq <= last && !w.yield(seq) {
 					return false
 				}
@@ -169,7 +174,8 @@ func (w *scanner) lookups() []text.Word {
 
 // having returns, for each block in [first, end), the messages that contain all of words.
 func (w *scanner) having(words []text.Word, first, end uint64) []offsetSet {
-	all, sets := w.unhidden(first, end), make([]offsetSet, end-first)
+	all := w.unhidden(first, end)
+	sets := make([]offsetSet, end-first)
 	edited := make([]offsetSet, len(all))
 	if mark := (&text.Word{Term: editedTerm()}); w.hasLeft() {
 		blockRows(w.v, mark, first, end, func(block uint64, row []byte) { edited[block-first] = w.lookUp(mark, block, row) })
@@ -209,9 +215,11 @@ func (w *scanner) unhidden(first, end uint64) []offsetSet {
 // lookUp returns the messages in row that match word. If the block may contain hidden messages, the work
 // cannot be charged to the budget, so lookUp skips stemming and matches every term with the word's root.
 func (w *scanner) lookUp(word *text.Word, block uint64, row []byte) offsetSet {
-	scope, first := entity.ReadScope{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
+	scope := entity.ReadScope{Intervals: []*pb.Interval{w.in}}
+	first := block * blockSeqs
 	if w.filtered || w.hasLeft() || !scope.Covers(first) || w.effort.Bytes >= w.budget.GetBytes() {
-		found, covered := findIn(row, word, nil), offsetSet{}
+		found := findIn(row, word, nil)
+		covered := offsetSet{}
 		for offset := range found.descending() {
 			if scope.Covers(first + uint64(offset)) { // Hidden messages must not affect whether the next word is looked up.
 				covered.add(offset)

@@ -112,10 +112,12 @@ func askPart(v *entity.View, req *pb.SearchPartRequest) *pb.SearchPartResponse {
 func searched(v *entity.View, after uint64) (ids []uint64, next uint64) {
 	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 4 // Reserve half the budget for loading hits.
 	for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			return ids, after
 		}
-		if after = key.Conversation; isListed(d) {
+		after = key.Conversation
+		if isListed(d) {
 			ids = append(ids, after)
 		}
 	}
@@ -197,21 +199,26 @@ func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 	switch {
 	case p.from.id == 0:
 	case id == p.from.id:
-		req.BeforeSeq, req.BeforeComment = p.from.seq+min(1, p.from.comment), p.from.comment
+		req.BeforeSeq = p.from.seq + min(1, p.from.comment)
+		req.BeforeComment = p.from.comment
 	case id > p.from.id:
 		req.Before = p.from.at
 	default:
 		req.Before = p.from.at + 1
 	}
-	if req.Since = orderedAt(p.stopped); len(p.found) > p.limit {
+	req.Since = orderedAt(p.stopped)
+	if len(p.found) > p.limit {
 		req.Since = max(req.Since, orderedAt(p.found[p.limit]))
 	}
 	return req
 }
 
 func (p *page) add(part *pb.SearchPartResponse) {
-	p.rows, p.misses, p.bytes = p.rows+part.Cost.Rows, p.misses+part.Cost.Misses, p.bytes+part.Cost.Bytes
-	p.unindexed, p.olderComments = p.unindexed+part.Unindexed, p.olderComments || part.OlderComments
+	p.rows = p.rows + part.Cost.Rows
+	p.misses = p.misses + part.Cost.Misses
+	p.bytes = p.bytes + part.Cost.Bytes
+	p.unindexed = p.unindexed + part.Unindexed
+	p.olderComments = p.olderComments || part.OlderComments
 	p.found = append(p.found, part.Found...)
 	slices.SortStableFunc(p.found, latestFirst)
 	p.found = p.found[:min(len(p.found), p.limit+1)]

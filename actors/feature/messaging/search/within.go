@@ -29,7 +29,8 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 // part returns the newest matching messages in one conversation. The index only supplies candidates; each
 // is loaded from the log with the same access checks as History.
 func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, error) {
-	resp, sought := &pb.SearchPartResponse{}, req.Filter
+	resp := &pb.SearchPartResponse{}
+	sought := req.Filter
 	r := &lazyScope{v: v, intervals: entity.FullScope.Intervals}
 	if req.FromAbove && conversation.IsThread(v) {
 		r.access = req.Access
@@ -47,7 +48,8 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	w := &scanner{v: v, phrases: phrases, kind: sought.Kind, since: since, budget: req.Max, access: r.access, filtered: conversation.HasPosts(v) || conversation.IsThread(v)}
 	if sought.From != "" {
 		m, _ := conversation.Member(v, sought.From)
-		if w.author = m.GetNumber(); w.author == 0 {
+		w.author = m.GetNumber()
+		if w.author == 0 {
 			w.author = unknownAuthor
 		}
 	}
@@ -80,7 +82,9 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	if e := w.stopped; e != nil && v.EventTime(e).UnixMilli() >= since {
 		resp.Stopped = &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq + 1, At: v.EventTime(e).UnixMilli()}
 	}
-	if resp.Cost, resp.Unindexed = &w.effort, w.unindexed; req.FromAbove {
+	resp.Cost = &w.effort
+	resp.Unindexed = w.unindexed
+	if req.FromAbove {
 		resp.Cost.Comments = uint32(min(uint64(w.effort.Rows+w.effort.Fresh), v.Head().Seq))
 	} else if comments {
 		v.Unlimited(func() { addComments(v, r.scope(), req, resp) })
@@ -129,7 +133,8 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, s
 	}
 	found := &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq, At: v.EventTime(e).UnixMilli(), By: e.By, Kind: sought.Kind}
 	if sent, ok := e.Body.(*pb.MessageSent); ok {
-		found.Forwarded, found.Generated = sent.Forwarded != nil, sent.Generated != nil
+		found.Forwarded = sent.Forwarded != nil
+		found.Generated = sent.Generated != nil
 	}
 	if kinds := kindsOf(c); found.Kind == pb.SearchFilter_KIND_UNSPECIFIED && len(kinds) > 0 {
 		found.Kind = kinds[0]

@@ -156,7 +156,8 @@ func requireOwnPack(v entity.Viewer, id string) (pb.OwnStickerPackKey, error) {
 
 // newPack validates a client's input and returns the row to store at key.
 func newPack(v entity.Viewer, key pb.OwnStickerPackKey, title string, stickers []*pb.StickerSource) (*pb.OwnStickerPack, error) {
-	switch title = strings.TrimSpace(title); {
+	title = strings.TrimSpace(title)
+	switch {
 	case title == "":
 		return nil, entity.ErrFieldRequired.With("title")
 	case len(stickers) > maxStickers:

@@ -67,7 +67,8 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 			return nil, err
 		}
 	}
-	step, most := autoDeleteStep.Of(tx), autoDeleteMax.Of(tx)
+	step := autoDeleteStep.Of(tx)
+	most := autoDeleteMax.Of(tx)
 	last, ok := currentSection(tx)
 	switch length := time.Duration(req.Seconds) * time.Second; {
 	case length%step != 0 || length > most:
@@ -150,14 +151,17 @@ func expire(tx *entity.Tx, _ *pb.ExpireRequest) (*pb.ExpireResponse, error) {
 // than this Step may check.
 func expireSection(tx *entity.Tx, s section, through uint64, closed bool, left *int) (stays, more bool) {
 	limit := tx.Now().Add(-time.Duration(s.Seconds) * time.Second).UnixMilli()
-	gone, next := uint64(0), int64(0)
+	gone := uint64(0)
+	next := int64(0)
 	from := max(s.from, s.Expired) + 1
-	last, reached := from-1, limit
+	last := from - 1
+	reached := limit
 	tx.Events(from, through, false, func(e *entity.Event) bool {
 		_, message := e.Body.(*pb.MessageSent)
 		switch {
 		case *left == 0:
-			more, reached = true, min(limit, tx.EventTime(e).UnixMilli())
+			more = true
+			reached = min(limit, tx.EventTime(e).UnixMilli())
 			return false
 		case message && tx.EventTime(e).UnixMilli() > limit:
 			next = tx.EventTime(e).UnixMilli()
@@ -174,7 +178,8 @@ func expireSection(tx *entity.Tx, s section, through uint64, closed bool, left *
 		*left = max(0, *left-rangeEvents)
 	}
 	row := retentionRows.Edit(tx, s.key())
-	row.Expired, row.Timed = last, more || next != 0
+	row.Expired = last
+	row.Timed = more || next != 0
 	switch {
 	case more: // Yield to other calls, but keep the timer overdue so that a starting server waits for it.
 		retentionRows.Put(tx, s.key(), row)

@@ -76,7 +76,8 @@ const timeToFetch = 12 * time.Hour
 
 // requireFiles rejects a message whose files would expire before the recipients can download them.
 func requireFiles(tx *entity.Tx, row *pb.ScheduledMessage) error {
-	life, refs := conversation.FileTTL.Of(tx), conversation.Files(row.Content)
+	life := conversation.FileTTL.Of(tx)
+	refs := conversation.Files(row.Content)
 	if life == policy.Unlimited || len(refs) == 0 || row.Content.GetSticker().GetPack() != "" { // Stickers in packs do not expire.
 		return nil
 	}
@@ -99,7 +100,9 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	sendOrder.Put(tx, sendOrderKey(key, row), &pb.ScheduledOrder{})
 	conversation.ReserveFiles(tx, filesOnlyIn(row, old), false)
 	conversation.ReserveFiles(tx, filesOnlyIn(old, row), true)
-	row.ChangedAt, row.ChangedBy, row.Refused = tx.Now().UnixMilli(), tx.Caller().Device, false
+	row.ChangedAt = tx.Now().UnixMilli()
+	row.ChangedBy = tx.Caller().Device
+	row.Refused = false
 	scheduledMessages.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), &pb.SendScheduledRequest{Member: me.Number, Id: id})
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
@@ -185,7 +188,8 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	if err != nil {
 		return nil, err
 	}
-	resp, bytes := &pb.ScheduledResponse{}, 0
+	resp := &pb.ScheduledResponse{}
+	bytes := 0
 	last := pb.ScheduledMessageKey{Member: me.Number, Id: req.After}
 	author := entity.AskOptional[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: v.Caller().User}) // If nil, omit the Stopped flags.
 	for key, row := range scheduledMessages.ScanAfter(v, pb.ScheduledMessageByMember(me.Number), last) {
@@ -193,7 +197,8 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 			continue
 		}
 		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: predatesReclaim(row, author), Refused: row.Refused, Silent: row.WithoutSound}
-		if bytes += entity.EncodedSize(item); bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
+		bytes += entity.EncodedSize(item)
+		if bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
 			resp.More = true
 			break
 		}
@@ -241,7 +246,8 @@ const dropBatch = 100
 func dropScheduled(tx *entity.Tx, req *pb.DropScheduledRequest) (*pb.DropScheduledResponse, error) {
 	left := dropBatch
 	for key, row := range scheduledMessages.Scan(tx, nil) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			tx.Continue(req)
 			break
 		}
@@ -280,7 +286,8 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	}
 	if first, earlier := firstDue(tx, key, row); first != key { // Preserve order if an earlier message's timer is late or retrying.
 		tx.TellAt(key.AppendTo(nil), tx.Now(), req)
-		key, row = first, earlier
+		key = first
+		row = earlier
 	}
 	if author.Suspended || predatesReclaim(row, author) {
 		remove(tx, key, row)
@@ -336,13 +343,15 @@ func beforeSend(tx *entity.Tx, _ *pb.SendRequest) error {
 
 func markSent(tx *entity.Tx, sent bool) (before bool) {
 	head := scheduledHead.Edit(tx)
-	before, head.Sent = head.Sent, sent
+	before = head.Sent
+	head.Sent = sent
 	scheduledHead.Put(tx, head)
 	return before
 }
 
 func finishScheduled(tx *entity.Tx, req *pb.FinishScheduledRequest) (*pb.FinishScheduledResponse, error) {
-	key, sent := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}, markSent(tx, false)
+	key := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}
+	sent := markSent(tx, false)
 	switch row := scheduledMessages.Edit(tx, key); {
 	case !row.Leaving: // The row was deleted by an erasure.
 	case sent, !conversation.Numbers.Has(tx, pb.MemberNumberKey{Member: req.Member}): // Never set a timer for a user who is being erased.

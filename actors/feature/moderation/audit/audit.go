@@ -91,8 +91,10 @@ func beginEpoch(tx *entity.Tx, head *pb.AuditHead) {
 
 // add completes and stores e, and updates head.
 func add(tx *entity.Tx, head *pb.AuditHead, e *pb.AuditEntry) {
-	e.Index, e.SingleStaff = head.Size, trust.SingleStaff.Of(tx)
-	e.Detail, e.ActorName = entity.Truncate(e.Detail, maxTextBytes), entity.Truncate(e.ActorName, maxTextBytes)
+	e.Index = head.Size
+	e.SingleStaff = trust.SingleStaff.Of(tx)
+	e.Detail = entity.Truncate(e.Detail, maxTextBytes)
+	e.ActorName = entity.Truncate(e.ActorName, maxTextBytes)
 	e.Salt = tx.KeyedHash("audit salt", fmt.Sprint(e.Index, e.At))[:saltBytes]
 	entries.Put(tx, pb.AuditEntryKey{Index: e.Index}, e)
 	storeHashes(tx, e)
@@ -105,7 +107,8 @@ func add(tx *entity.Tx, head *pb.AuditHead, e *pb.AuditEntry) {
 	if head.Expired == head.Size {
 		tx.TellAtAnonymous(nil, tx.Now().Add(minTTL), &pb.ExpireAuditRequest{})
 	}
-	head.Size, head.LastAt = head.Size+1, e.At
+	head.Size = head.Size + 1
+	head.LastAt = e.At
 }
 
 func publish(tx *entity.Tx, _ *pb.PublishAuditRequest) (*pb.PublishAuditResponse, error) {
@@ -119,7 +122,8 @@ func publish(tx *entity.Tx, _ *pb.PublishAuditRequest) (*pb.PublishAuditResponse
 
 // expire deletes a batch of entries that are older than security_log_ttl. Their hashes remain.
 func expire(tx *entity.Tx, req *pb.ExpireAuditRequest) (*pb.ExpireAuditResponse, error) {
-	head, deleted := heads.Edit(tx), 0
+	head := heads.Edit(tx)
+	deleted := 0
 	for key, e := range entries.Scan(tx, nil) {
 		if left := time.UnixMilli(e.At).Add(user.SecurityLogTTL.Of(tx)).Sub(tx.Now()); left > 0 {
 			tx.TellAtAnonymous(nil, tx.Now().Add(min(max(left, time.Hour), minTTL)), req) // The policy can change meanwhile.
@@ -128,7 +132,8 @@ func expire(tx *entity.Tx, req *pb.ExpireAuditRequest) (*pb.ExpireAuditResponse,
 		entries.Delete(tx, key)
 		bySubject.Delete(tx, pb.AuditSubjectKey{Subject: e.Subject, Index: key.Index})
 		head.Expired, head.LastExpiredAt, head.LastExpiredDigest = key.Index+1, e.At, digest(e)
-		if deleted++; deleted == batchSize {
+		deleted++
+		if deleted == batchSize {
 			tx.TellAtAnonymous(nil, tx.Soon(), req)
 			break
 		}

@@ -31,7 +31,8 @@ func page(v *entity.View, req *pb.AuditPageRequest) (*pb.ListAuditResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	resp, matches := &pb.ListAuditResponse{}, filter(v, req.Page)
+	resp := &pb.ListAuditResponse{}
+	matches := filter(v, req.Page)
 	var found []*pb.AuditEntry
 	var scanned, size int
 	for key, e := range entries.ScanBefore(v, pb.AuditEntryKey{Index: cmp.Or(before, math.MaxInt64)}) {
@@ -39,10 +40,12 @@ func page(v *entity.View, req *pb.AuditPageRequest) (*pb.ListAuditResponse, erro
 			resp.Cursor = entity.Cursor(key.Index + 1)
 			break
 		}
-		if scanned++; matches(e) {
+		scanned++
+		if matches(e) {
 			e = e.CloneVT()
 			e.Salt = nil
-			found, size = append(found, e), size+entity.EncodedSize(e)
+			found = append(found, e)
+			size = size + entity.EncodedSize(e)
 		}
 	}
 	resp.Items = entity.Each(v, found, func(e *pb.AuditEntry) *pb.ListAuditResponse_Item {

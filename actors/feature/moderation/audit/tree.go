@@ -69,7 +69,8 @@ func sign(v *entity.View, _ *pb.SignAuditRequest) (*pb.AuditCheckpointResponse, 
 
 // signCheckpoint signs the current state of the log. Ed25519 signatures are deterministic.
 func signCheckpoint(v entity.Viewer) *pb.AuditCheckpointResponse {
-	head, epoch := heads.Edit(v), int64(0)
+	head := heads.Edit(v)
+	epoch := int64(0)
 	if n := len(head.Epochs); n > 0 {
 		epoch = head.Epochs[n-1].StartedAt
 	}

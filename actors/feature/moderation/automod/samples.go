@@ -90,7 +90,8 @@ func match(v *entity.View, req *pb.MatchSpamRequest) (*pb.AutomodAnswer, error) 
 			if slices.ContainsFunc(row.GetSamples(), func(f *pb.SpamFingerprint) bool { return isNearCopy(f, req.Fingerprint) }) {
 				return &pb.AutomodAnswer{Yes: true}, nil
 			}
-			if left--; left == 0 {
+			left--
+			if left == 0 {
 				break
 			}
 		}
@@ -134,7 +135,8 @@ func fingerprint(v entity.Viewer, words []string) *pb.SpamFingerprint {
 		pairs = append(pairs, hash(v, words[i:i+2]...))
 	}
 	slices.Sort(pairs)
-	if pairs = slices.Compact(pairs); len(pairs) < minPairs {
+	pairs = slices.Compact(pairs)
+	if len(pairs) < minPairs {
 		return nil
 	}
 	return &pb.SpamFingerprint{Pairs: pairs}

@@ -96,7 +96,8 @@ func check(tx *entity.Tx, req *pb.CheckSpamRequest) (*pb.CheckSpamResponse, erro
 	if !slices.Contains(row.ConversationIds, req.ConversationId) {
 		row.ConversationIds = append(row.ConversationIds, req.ConversationId)
 	}
-	if row.Flagged = found.NearCopy || len(row.ConversationIds) >= repeatLimit; row.Flagged {
+	row.Flagged = found.NearCopy || len(row.ConversationIds) >= repeatLimit
+	if row.Flagged {
 		note := fmt.Sprintf("The same text was sent to %d strangers or public places.", repeatLimit)
 		if found.NearCopy {
 			note = "The text is a near copy of confirmed spam."

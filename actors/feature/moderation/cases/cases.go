@@ -145,7 +145,8 @@ func openAsStaff(tx *entity.Tx, c *pb.Case, req *pb.OpenCaseRequest) error {
 			return entity.ErrFieldInvalid.With("due_at", "must be within the next year")
 		}
 		tx.Tell(entity.User(tx.Self().Tenant, c.About), &pb.LinkLegalCaseRequest{CaseId: tx.Self().ID})
-		c.DueAt, c.Confidential = req.DueAt, req.Confidential
+		c.DueAt = req.DueAt
+		c.Confidential = req.Confidential
 	}
 	trust.Open(tx, c)
 	record(tx, c, trust.Staff, "case.open", &pb.CaseEntry{Type: pb.CaseEntry_NOTE, Text: req.Text})
@@ -153,7 +154,8 @@ func openAsStaff(tx *entity.Tx, c *pb.Case, req *pb.OpenCaseRequest) error {
 }
 
 func reply(tx *entity.Tx, req *pb.ReplyToCaseRequest) (*pb.ReplyToCaseResponse, error) {
-	c, reviewer := trust.Cases.Edit(tx), trust.Reviewer(0)
+	c := trust.Cases.Edit(tx)
+	reviewer := trust.Reviewer(0)
 	requester := trust.Requester(tx, c)
 	if requester != trust.Actor(tx) {
 		var err error
@@ -199,7 +201,8 @@ func setTurn(tx *entity.Tx, c *pb.Case, state pb.Case_State) {
 
 // record adds a reviewer's entry. For staff, it also adds the action to the audit log.
 func record(tx *entity.Tx, c *pb.Case, reviewer trust.Reviewer, action string, entry *pb.CaseEntry) {
-	entry.Author, entry.StaffOnly = trust.Actor(tx), reviewer == trust.Staff
+	entry.Author = trust.Actor(tx)
+	entry.StaffOnly = reviewer == trust.Staff
 	trust.AddEntry(tx, c, entry)
 	if reviewer == trust.Staff {
 		trust.Audit(tx, action, c)

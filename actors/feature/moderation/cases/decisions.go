@@ -33,7 +33,9 @@ func decide(tx *entity.Tx, req *pb.DecideCaseRequest) (*pb.DecideCaseResponse, e
 	}
 	if needsApproval {
 		recordDecision(tx, c, reviewer, "case.propose", &pb.CaseEntry{Type: pb.CaseEntry_PROPOSAL}, req.Decision)
-		c.State, c.Proposal, c.FirstReviewer = pb.Case_WAITING, req.Decision, trust.Actor(tx)
+		c.State = pb.Case_WAITING
+		c.Proposal = req.Decision
+		c.FirstReviewer = trust.Actor(tx)
 		release(c)
 	} else if err := apply(tx, c, reviewer, "case.decide", req.Decision); err != nil {
 		return nil, err
@@ -55,7 +57,9 @@ func approve(tx *entity.Tx, req *pb.ApproveCaseRequest) (*pb.ApproveCaseResponse
 		return nil, errSecondReviewerRequired
 	}
 	proposal := c.Proposal
-	c.State, c.Proposal, c.FirstReviewer = pb.Case_OPEN, nil, ""
+	c.State = pb.Case_OPEN
+	c.Proposal = nil
+	c.FirstReviewer = ""
 	release(c)
 	if req.Reject {
 		err = conversation.ValidateTextField("text", req.Text, trust.MaxTextChars)
@@ -125,7 +129,8 @@ func apply(tx *entity.Tx, c *pb.Case, reviewer trust.Reviewer, action string, d 
 
 // recordDecision adds an entry whose text is the decision's statement.
 func recordDecision(tx *entity.Tx, c *pb.Case, reviewer trust.Reviewer, action string, entry *pb.CaseEntry, d *pb.CaseDecision) {
-	entry.Text, entry.Decision = d.Statement, d.CloneVT()
+	entry.Text = d.Statement
+	entry.Decision = d.CloneVT()
 	entry.Decision.Statement = ""
 	entry.Decision.BirthDate, entry.Decision.LostUserId = "", "" // The history must not keep this personal data.
 	record(tx, c, reviewer, action+"."+strings.ToLower(d.Outcome.String()), entry)

@@ -42,7 +42,10 @@ func viewCase(v *entity.View, review bool) (*pb.GetCaseResponse, entryFilter, er
 	case reviewer == trust.TribeModerator && c.State == pb.Case_CLOSED: // They keep no access to removed content.
 		return nil, nil, errCaseClosed
 	case reviewer == trust.TribeModerator:
-		c.Assignee, c.ClaimedUntil, c.Proposal, c.FirstReviewer = "", 0, nil, ""
+		c.Assignee = ""
+		c.ClaimedUntil = 0
+		c.Proposal = nil
+		c.FirstReviewer = ""
 		me, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: v.Caller().User})
 		return resp, forTribeModerator(me.GetMinor()), err
 	case c.Queue == pb.StaffMember_SUPPORT && !v.Caller().IsTenant():
@@ -80,7 +83,10 @@ func forTribeModerator(minor bool) entryFilter {
 			e.Text = ""
 		}
 		if e.Type == pb.CaseEntry_REPORT {
-			e.Author, e.Party, e.StaffOnly, e.At = "", "", false, 0
+			e.Author = ""
+			e.Party = ""
+			e.StaffOnly = false
+			e.At = 0
 		}
 		return e
 	}
@@ -89,7 +95,8 @@ func forTribeModerator(minor bool) entryFilter {
 // forSupport hides the requester's ID. Support staff may be volunteers, and see only what was written to them.
 func forSupport(e *pb.CaseEntry) *pb.CaseEntry {
 	e = e.CloneVT()
-	if e.Party = ""; e.Type == pb.CaseEntry_MESSAGE {
+	e.Party = ""
+	if e.Type == pb.CaseEntry_MESSAGE {
 		e.Author = ""
 	}
 	return e

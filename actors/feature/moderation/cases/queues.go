@@ -42,7 +42,8 @@ func queuePage(v *entity.View, req *pb.ListCasesRequest) (*pb.ListCasesResponse,
 		return nil, entity.ErrInvalidCursor
 	}
 	last := pb.QueuedCaseKey{Queue: uint32(req.GetQueue()), Rank: uint32(after[0]), Due: after[1], Id: after[2]}
-	resp, me := &pb.ListCasesResponse{}, trust.AboutHash(v, trust.Actor(v))
+	resp := &pb.ListCasesResponse{}
+	me := trust.AboutHash(v, trust.Actor(v))
 	for key, row := range trust.Queue.ScanAfter(v, pb.QueuedCaseByQueue(last.Queue), last) {
 		if row.About == me {
 			continue
@@ -53,7 +54,8 @@ func queuePage(v *entity.View, req *pb.ListCasesRequest) (*pb.ListCasesResponse,
 		}
 		row = row.CloneVT()
 		row.About = 0
-		last, resp.Cases = key, append(resp.Cases, row)
+		last = key
+		resp.Cases = append(resp.Cases, row)
 	}
 	return resp, nil
 }

@@ -16,7 +16,8 @@ import (
 const maxReportEntries = 30
 
 func fileReport(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportResponse, error) {
-	c, reporter := trust.Cases.Edit(tx), req.Report.Author
+	c := trust.Cases.Edit(tx)
+	reporter := req.Report.Author
 	escalates := trust.IsSevere(req.Report.Reason) && !c.Severe
 	switch {
 	case c.Id == 0:
@@ -35,7 +36,8 @@ func fileReport(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportRespons
 		return &pb.FileReportResponse{}, nil
 	}
 	if escalates {
-		c.Severe, c.Reason = true, req.Report.Reason
+		c.Severe = true
+		c.Reason = req.Report.Reason
 		c.DueAt = min(c.DueAt, trust.Deadline(tx, c, tx.Now()))
 	}
 	if c.Queue == 0 && (req.ForStaff || req.TribeId == 0 || c.Severe) {
@@ -45,7 +47,8 @@ func fileReport(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportRespons
 		added := addEvidence(tx, c, req.Evidence) || len(req.Report.Attachments) > 0
 		if added || first || escalates || reporter == "" && !c.Automated {
 			entry := req.Report.CloneVT()
-			entry.Type, entry.Party = pb.CaseEntry_REPORT, reporter
+			entry.Type = pb.CaseEntry_REPORT
+			entry.Party = reporter
 			trust.AddEntry(tx, c, entry)
 		}
 	}
@@ -74,7 +77,8 @@ func addEvidence(tx *entity.Tx, c *pb.Case, evidence []*pb.CaseEntry) (added boo
 	for _, entry := range evidence {
 		if !hasEvidence(tx, entry) {
 			entry = entry.CloneVT()
-			entry.Type, added = pb.CaseEntry_EVIDENCE, true
+			entry.Type = pb.CaseEntry_EVIDENCE
+			added = true
 			trust.AddEntry(tx, c, entry)
 		}
 	}

@@ -36,7 +36,8 @@ func tick(tx *entity.Tx, _ *pb.TickCaseRequest) (*pb.TickCaseResponse, error) {
 
 // expire deletes a closed case's entries and later its record, or sets the timer to do so.
 func expire(tx *entity.Tx, c *pb.Case) {
-	closed, ttl := time.UnixMilli(c.ClosedAt), user.SecurityLogTTL.Of(tx)
+	closed := time.UnixMilli(c.ClosedAt)
+	ttl := user.SecurityLogTTL.Of(tx)
 	next := closed.Add(min(entryTTL, ttl))
 	if c.Outcome == pb.CaseDecision_DISMISS || !next.After(tx.Now()) {
 		for _, entry := range trust.Entries.Scan(tx, nil) {
@@ -61,7 +62,8 @@ func expire(tx *entity.Tx, c *pb.Case) {
 
 func usersAfter(v entity.Viewer, after uint64) (batch []pb.CaseUserKey) {
 	for key := range trust.Users.ScanAfter(v, nil, pb.CaseUserKey{User: after}) {
-		if batch = append(batch, key); len(batch) == usersBatch {
+		batch = append(batch, key)
+		if len(batch) == usersBatch {
 			break
 		}
 	}
@@ -69,7 +71,8 @@ func usersAfter(v entity.Viewer, after uint64) (batch []pb.CaseUserKey) {
 }
 
 func finish(tx *entity.Tx, req *pb.FinishCaseRequest) (*pb.FinishCaseResponse, error) {
-	c, batch := trust.Cases.Edit(tx), usersAfter(tx, req.After)
+	c := trust.Cases.Edit(tx)
+	batch := usersAfter(tx, req.After)
 	if c.State != pb.Case_CLOSED {
 		return &pb.FinishCaseResponse{}, nil
 	}
@@ -93,7 +96,8 @@ func finish(tx *entity.Tx, req *pb.FinishCaseRequest) (*pb.FinishCaseResponse, e
 
 // forget deletes an erased user's data, or defers that until the case closes.
 func forget(tx *entity.Tx, req *pb.ForgetCaseUserRequest) (*pb.ForgetCaseUserResponse, error) {
-	c, key := trust.Cases.Edit(tx), pb.CaseUserKey{User: req.User}
+	c := trust.Cases.Edit(tx)
+	key := pb.CaseUserKey{User: req.User}
 	if !trust.Users.Has(tx, key) {
 		return &pb.ForgetCaseUserResponse{}, nil
 	}

@@ -13,7 +13,8 @@ import (
 const claimTTL = 15 * time.Minute
 
 func claim(tx *entity.Tx, req *pb.ClaimCaseRequest) (*pb.ClaimCaseResponse, error) {
-	c, me := trust.Cases.Edit(tx), trust.Actor(tx)
+	c := trust.Cases.Edit(tx)
+	me := trust.Actor(tx)
 	reviewer, err := trust.ReviewerOf(tx, c)
 	switch {
 	case err != nil:
@@ -31,14 +32,18 @@ func claim(tx *entity.Tx, req *pb.ClaimCaseRequest) (*pb.ClaimCaseResponse, erro
 		access.AccessUntil = tx.Now().Add(claimTTL).UnixMilli()
 		trust.Users.Put(tx, trust.UserKey(tx, me), access)
 		if c.State != pb.Case_CLOSED && !isClaimedByOther(tx, c) && !isFirstReviewer(tx, c) {
-			c.Assignee, c.ClaimedUntil = me, access.AccessUntil
+			c.Assignee = me
+			c.ClaimedUntil = access.AccessUntil
 		}
 	}
 	trust.Save(tx, c)
 	return &pb.ClaimCaseResponse{Claimed: c.Assignee == me}, nil
 }
 
-func release(c *pb.Case) { c.Assignee, c.ClaimedUntil = "", 0 }
+func release(c *pb.Case) {
+	c.Assignee = ""
+	c.ClaimedUntil = 0
+}
 
 // isClaimedByOther ignores a claim that lasts too long, which was made while the clock was ahead.
 func isClaimedByOther(v entity.Viewer, c *pb.Case) bool {
@@ -84,10 +89,14 @@ func move(tx *entity.Tx, req *pb.MoveCaseRequest) (*pb.MoveCaseResponse, error) 
 	if c.Queue != req.Queue {
 		release(c)
 	}
-	c.Queue, c.TribeId, c.State = req.Queue, 0, pb.Case_OPEN
+	c.Queue = req.Queue
+	c.TribeId = 0
+	c.State = pb.Case_OPEN
 	if c.Queue == pb.StaffMember_PRIVACY { // The legal deadline runs from the user's first message.
 		c.Kind = pb.Case_RIGHTS
-		c.DueAt, c.Alert, c.Extended = trust.Deadline(tx, c, time.UnixMilli(c.OpenedAt)), 0, false
+		c.DueAt = trust.Deadline(tx, c, time.UnixMilli(c.OpenedAt))
+		c.Alert = 0
+		c.Extended = false
 	}
 	trust.NotifyRequester(tx, c)
 	trust.Save(tx, c)
@@ -115,7 +124,9 @@ func extend(tx *entity.Tx, req *pb.ExtendCaseRequest) (*pb.ExtendCaseResponse, e
 	if err := trust.RequireText("text", req.Text); err != nil {
 		return nil, err
 	}
-	c.DueAt, c.Alert, c.Extended = trust.Deadline(tx, c, time.UnixMilli(c.DueAt)), 0, true
+	c.DueAt = trust.Deadline(tx, c, time.UnixMilli(c.DueAt))
+	c.Alert = 0
+	c.Extended = true
 	record(tx, c, reviewer, "case.extend", &pb.CaseEntry{Type: pb.CaseEntry_EXTENSION, Party: trust.Requester(tx, c), Text: req.Text})
 	trust.NotifyRequester(tx, c)
 	trust.Save(tx, c)

@@ -50,7 +50,8 @@ func withoutOtherCases(v entity.Viewer, moderators []*pb.Member, id uint64) []*p
 	scanned := 0
 	for _, row := range trust.Queue.Scan(v, nil) {
 		moderators = slices.DeleteFunc(moderators, func(m *pb.Member) bool { return row.Id != id && row.About != trust.AboutHash(v, m.UserId) })
-		if scanned++; len(moderators) == 0 || scanned == maxScannedCases {
+		scanned++
+		if len(moderators) == 0 || scanned == maxScannedCases {
 			break
 		}
 	}

@@ -49,9 +49,11 @@ func quoteConversation(v *entity.View, req *pb.QuoteReportedRequest) (*pb.FileRe
 		subject.Type = pb.CaseSubject_TRIBE
 	case pb.Conversation_ROOM:
 		room, _ := conversation.Rooms.Get(v)
-		subject.Type, report.About = pb.CaseSubject_ROOM, room.OwnerId
+		subject.Type = pb.CaseSubject_ROOM
+		report.About = room.OwnerId
 	case pb.Conversation_PAGE:
-		subject.Type, report.About = pb.CaseSubject_PAGE, info.PageOf
+		subject.Type = pb.CaseSubject_PAGE
+		report.About = info.PageOf
 		return report, nil
 	default:
 		return nil, entity.ErrFieldInvalid.With("seq", "or user_id is required in this type of conversation")

@@ -173,7 +173,8 @@ func description(imageRef string, texts ...string) *pb.Content {
 }
 
 func spendQuota(tx *entity.Tx) error {
-	quota, row := user.DailyQuota(maxReports.Of(tx)), quotas.Edit(tx)
+	quota := user.DailyQuota(maxReports.Of(tx))
+	row := quotas.Edit(tx)
 	if quota.Exhausted(tx.Now(), row.CountsUntil) {
 		return errDailyReportLimitReached
 	}

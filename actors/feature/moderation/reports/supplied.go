@@ -32,7 +32,8 @@ func validateDecrypted(messages []*pb.DecryptedMessage) error {
 		if m.Payload == "" || len(m.Payload) > maxPayloadBytes {
 			return entity.ErrFieldInvalid.With("decrypted.payload", "must be 1 byte to 20 KiB long")
 		}
-		if uploads += len(m.Uploads); uploads > maxUploads {
+		uploads += len(m.Uploads)
+		if uploads > maxUploads {
 			return entity.ErrTooManyItems.With("decrypted.uploads", maxUploads)
 		}
 	}

@@ -45,7 +45,8 @@ func pending(v *entity.View, _ *pb.DataCopyPendingRequest) (*pb.DataCopyPendingR
 }
 
 func start(tx *entity.Tx, _ *pb.StartDataCopyRequest) (*pb.StartDataCopyResponse, error) {
-	c, resp := trust.Cases.Edit(tx), &pb.StartDataCopyResponse{}
+	c := trust.Cases.Edit(tx)
+	resp := &pb.StartDataCopyResponse{}
 	cp := nextPending(c)
 	if cp == nil {
 		return resp, nil
@@ -55,7 +56,8 @@ func start(tx *entity.Tx, _ *pb.StartDataCopyRequest) (*pb.StartDataCopyResponse
 		cp.State = pb.DataCopy_FAILED
 	} else {
 		cp.Attempt++
-		resp.UserId, resp.Copy = c.About, cp
+		resp.UserId = c.About
+		resp.Copy = cp
 	}
 	trust.Save(tx, c)
 	return resp, nil
@@ -78,7 +80,9 @@ func savePart(tx *entity.Tx, req *pb.SaveDataCopyPartRequest) (*pb.SaveDataCopyP
 func finish(tx *entity.Tx, req *pb.FinishDataCopyRequest) (*pb.HoldsResponse, error) {
 	c := trust.Cases.Edit(tx)
 	if cp := findCopy(c, req.CopyId); cp.GetState() == pb.DataCopy_PENDING && cp.Attempt == req.Attempt {
-		cp.State, cp.Bytes, cp.Sha256 = pb.DataCopy_READY, req.Bytes, req.Sha256
+		cp.State = pb.DataCopy_READY
+		cp.Bytes = req.Bytes
+		cp.Sha256 = req.Sha256
 		trust.Save(tx, c)
 	}
 	return &pb.HoldsResponse{}, nil
@@ -106,7 +110,8 @@ func deleteCopies(tx *entity.Tx, c *pb.Case) {
 	for _, cp := range c.Copies {
 		discardAttempt(tx, cp)
 	}
-	c.Copies, c.CopiesUntil = nil, 0
+	c.Copies = nil
+	c.CopiesUntil = 0
 	tx.CancelTimer(nil, &pb.ExpireDataCopiesRequest{})
 }
 
@@ -122,7 +127,8 @@ func discard(tx *entity.Tx, req *pb.DiscardDataCopyRequest) (*pb.HoldsResponse, 
 	for key, part := range trust.CopyParts.Scan(tx, pb.DataCopyPartByCopyAttempt(req.CopyId, req.Attempt)) {
 		trust.CopyParts.Delete(tx, key)
 		discardObject(tx, part.Object)
-		if discarded++; discarded == discardBatch {
+		discarded++
+		if discarded == discardBatch {
 			tx.Continue(req)
 			break
 		}

@@ -97,7 +97,10 @@ func setNotice(tx *entity.Tx, req *pb.SetDisclosureNoticeRequest) (*pb.HoldsResp
 }
 
 // setDueAtExpiry replaces the deadline of an order that has been met, so that staff are alerted before the hold ends.
-func setDueAtExpiry(c *pb.Case) { c.DueAt, c.Alert = c.CopiesUntil, 0 }
+func setDueAtExpiry(c *pb.Case) {
+	c.DueAt = c.CopiesUntil
+	c.Alert = 0
+}
 
 func allowDownloads(tx *entity.Tx, c *pb.Case) {
 	for _, cp := range c.Copies {
@@ -147,7 +150,8 @@ func renewCopies(tx *entity.Tx, c *pb.Case) {
 func expire(tx *entity.Tx, req *pb.ExpireDataCopiesRequest) (*pb.HoldsResponse, error) {
 	if c := trust.Cases.Edit(tx); len(c.Copies) > 0 {
 		until, over := tx.WaitUntil(time.UnixMilli(c.CopiesUntil), copyTTL(c), req)
-		if c.CopiesUntil = until.UnixMilli(); over {
+		c.CopiesUntil = until.UnixMilli()
+		if over {
 			deleteCopies(tx, c)
 		}
 		trust.Save(tx, c)

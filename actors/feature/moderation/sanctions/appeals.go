@@ -86,7 +86,8 @@ func routeTribeAppeal(tx *entity.Tx, c *pb.Case, s *pb.Sanction, forStaff bool) 
 	}
 	c.FirstReviewer = cmp.Or(c.FirstReviewer, tribe.FirstReviewer)
 	if tribe.HasOther && !forStaff {
-		c.Queue, c.TribeId = 0, s.TribeId
+		c.Queue = 0
+		c.TribeId = s.TribeId
 	}
 	return nil
 }

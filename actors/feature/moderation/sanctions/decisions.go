@@ -31,7 +31,8 @@ func canDelist(c *pb.Case) bool {
 }
 
 func validateSanction(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
-	onAccount, delists := d.Sanction == pb.Sanction_LIMITED || d.Sanction == pb.Sanction_SUSPENDED, d.Sanction == pb.Sanction_DELISTED
+	onAccount := d.Sanction == pb.Sanction_LIMITED || d.Sanction == pb.Sanction_SUSPENDED
+	delists := d.Sanction == pb.Sanction_DELISTED
 	switch remove := trust.OutcomeOf(tx, pb.CaseDecision_REMOVE); {
 	case !(onAccount && hasAccount(c) || delists && canDelist(c)):
 		return entity.ErrFieldInvalid.With("sanction", "must be LIMITED or SUSPENDED for an existing user, or DELISTED for a group, channel, tribe or page")

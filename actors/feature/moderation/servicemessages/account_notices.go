@@ -52,7 +52,8 @@ func sendAccountNotice(tx *entity.Tx, req *pb.AccountNoticeRequest) (*pb.Service
 	case tx.Now().UnixMilli() < req.SendAt: // Timers can fire early.
 		user.ScheduleNotice(tx, req)
 	default:
-		text, date := &pb.Text{}, time.UnixMilli(req.At).UTC().Format(dateLayout)
+		text := &pb.Text{}
+		date := time.UnixMilli(req.At).UTC().Format(dateLayout)
 		appendSection(text, texts[req.Kind].title, fmt.Sprintf(texts[req.Kind].body, date))
 		tx.Tell(chatOf(tx, account.UserId), &pb.DeliverServiceMessageRequest{UserId: account.UserId, Text: text, Security: true, Kind: req.Kind})
 	}

@@ -35,8 +35,11 @@ func start(tx *entity.Tx, m *pb.ServiceMessage, audience *pb.ServiceAudience) {
 	if len(first.Users) == 0 {
 		first.From = entity.FirstNumber(tx.Self().Tenant, pb.Kind_USER, 0)
 	}
-	m.Id, m.State, m.StartedAt = first.Id, pb.ServiceMessage_SENDING, tx.Now().UnixMilli()
-	m.Listed, m.ExistedAt = uint32(len(first.Users)), cmp.Or(audience.ExistedAt, tx.MaxNow().UnixMilli())
+	m.Id = first.Id
+	m.State = pb.ServiceMessage_SENDING
+	m.StartedAt = tx.Now().UnixMilli()
+	m.Listed = uint32(len(first.Users))
+	m.ExistedAt = cmp.Or(audience.ExistedAt, tx.MaxNow().UnixMilli())
 	schedule(tx, m, first)
 }
 
@@ -63,7 +66,8 @@ func sendBatch(tx *entity.Tx, req *pb.SendServiceBatchRequest) (*pb.ServiceMessa
 		return &pb.ServiceMessageAck{}, nil
 	}
 	sendTo(tx, m, users)
-	if m.Percent = percentDone(tx, m, next); m.Percent < 100 {
+	m.Percent = percentDone(tx, m, next)
+	if m.Percent < 100 {
 		schedule(tx, m, next)
 	} else {
 		finish(tx, m, pb.ServiceMessage_DONE)
@@ -94,7 +98,8 @@ func sendTo(tx *entity.Tx, m *pb.ServiceMessage, users []uint64) {
 		case a.Reply.OptedOut:
 			m.OptedOut++
 		case id != "":
-			if m.Recipients++; a.Reply.GetsEmail {
+			m.Recipients++
+			if a.Reply.GetsEmail {
 				m.Emails++
 			}
 			if !m.DryRun {
@@ -122,7 +127,8 @@ func finish(tx *entity.Tx, m *pb.ServiceMessage, state pb.ServiceMessage_State) 
 	count.Active--
 	counters.Put(tx, count)
 
-	m.State, m.FinishedAt = state, tx.Now().UnixMilli()
+	m.State = state
+	m.FinishedAt = tx.Now().UnixMilli()
 	if m.Listed > 0 { // The text may be personal, and erasing a recipient does not reach this row.
 		m.Text = nil
 	}

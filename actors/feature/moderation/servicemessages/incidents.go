@@ -48,7 +48,8 @@ func notify(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
 }
 
 func publishIncident(tx *entity.Tx, req *pb.PublishIncidentRequest) (*pb.ServiceMessageAck, error) {
-	n, h := req.Notice.CloneVT(), headingsIn(req.Notice.Language)
+	n := req.Notice.CloneVT()
+	h := headingsIn(req.Notice.Language)
 	public := &pb.PublicIncident{At: tx.Now().UnixMilli(), Language: cmp.Or(n.Language, "en"), Sections: []*pb.PublicIncident_Section{
 		{Heading: h.whatHappened, Text: n.WhatHappened},
 		{Heading: h.impact, Text: n.Impact},

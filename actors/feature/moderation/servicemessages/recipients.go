@@ -72,7 +72,10 @@ func openChat(tx *entity.Tx, userID string) error {
 	info.Permissions = &pb.Permissions{
 		Send: pb.Role_OWNER, Pin: pb.Role_OWNER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_OWNER, Withheld: []pb.Right_Kind{pb.Right_REACT},
 	}
-	info.Type, info.Name, info.CreatedAt, info.JoinRule = pb.Conversation_SERVICE, chatName, tx.Now().UnixMilli(), pb.JoinRule_INVITED
+	info.Type = pb.Conversation_SERVICE
+	info.Name = chatName
+	info.CreatedAt = tx.Now().UnixMilli()
+	info.JoinRule = pb.JoinRule_INVITED
 	conversation.Info.Put(tx, info)
 	_, err := conversation.AddMembers(tx, &pb.MemberJoined{UserId: userID}, pb.Role_MEMBER, userID)
 	return err

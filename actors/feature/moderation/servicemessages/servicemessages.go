@@ -90,12 +90,14 @@ func send(tx *entity.Tx, req *pb.SendServiceMessageRequest) (*pb.SendServiceMess
 	if counters.Edit(tx).Active >= maxActive {
 		return nil, errTooManyActive
 	}
-	m, action := &pb.ServiceMessage{Category: req.Category, DryRun: req.DryRun}, "service_message.count"
+	m := &pb.ServiceMessage{Category: req.Category, DryRun: req.DryRun}
+	action := "service_message.count"
 	if !req.DryRun {
 		if err := cmp.Or(validateTitle(req.Title), requireText("text", req.Text, maxTextChars)); err != nil {
 			return nil, err
 		}
-		m.Text, action = &pb.Text{}, "service_message.send"
+		m.Text = &pb.Text{}
+		action = "service_message.send"
 		appendSection(m.Text, req.Title, req.Text)
 	}
 	start(tx, m, req.Audience)
@@ -213,7 +215,8 @@ func appendSection(t *pb.Text, heading, body string) {
 	t.Entities = append(t.Entities, &pb.TextEntity{
 		Type: "bold", Offset: uint32(conversation.UTF16Units(t.Text)), Length: uint32(conversation.UTF16Units(heading)),
 	})
-	if t.Text += heading; body != "" {
+	t.Text += heading
+	if body != "" {
 		t.Text += "\n" + strings.TrimSpace(body)
 	}
 }

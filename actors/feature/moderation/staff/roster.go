@@ -41,7 +41,8 @@ func beforeForgetOwner(tx *entity.Tx, req *pb.ForgetOwnerRequest) error {
 // beforeUpdateStaffQueue alerts the queue's staff, except for the user that the case is about and the user who
 // caused the alert.
 func beforeUpdateStaffQueue(tx *entity.Tx, req *pb.UpdateStaffQueueRequest) error {
-	c, reason := req.New, alertReason(req.Old, req.New)
+	c := req.New
+	reason := alertReason(req.Old, req.New)
 	if reason == pb.StaffAlerted_REASON_UNSPECIFIED {
 		return nil
 	}

@@ -46,7 +46,8 @@ func createKey(tx *entity.Tx, req *pb.CreateKeyRequest) (*pb.CreateKeyResponse, 
 			revoke(tx, old, req.Seconds)
 		}
 	}
-	key, all := req.Key.CloneVT(), allKeys(tx)
+	key := req.Key.CloneVT()
+	all := allKeys(tx)
 	switch {
 	case !entity.ValidDevice(key.Name) || len(key.Name) > maxKeyNameBytes:
 		return nil, errInvalidServerKeyName.With(maxKeyNameBytes)

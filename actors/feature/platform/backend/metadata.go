@@ -28,7 +28,8 @@ func setMetadata(tx *entity.Tx, req *pb.SetUserMetadataRequest) (*pb.SetUserMeta
 		}
 		values[a.Key] = a.Value
 	}
-	row, size := &pb.UserMetadata{}, 0
+	row := &pb.UserMetadata{}
+	size := 0
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		if value := values[key]; value != "" {
 			row.Attributes = append(row.Attributes, &pb.UserAttribute{Key: key, Value: value})

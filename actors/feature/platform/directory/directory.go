@@ -181,7 +181,8 @@ func tellBucket(tx *entity.Tx, req *pb.UpdateBucketRequest) {
 func bucketName(n uint64) string { return "tenant directory " + strconv.FormatUint(n, 10) }
 
 func update(tx *entity.Tx, req *pb.UpdateBucketRequest) (*pb.UpdateBucketResponse, error) {
-	key, totalsKey := itemKey(req.List, req.Item), pb.DirectoryTotalsKey{List: uint32(req.List)}
+	key := itemKey(req.List, req.Item)
+	totalsKey := pb.DirectoryTotalsKey{List: uint32(req.List)}
 	sum := totals.Edit(tx, totalsKey)
 	switch listed := items.Has(tx, key); {
 	case req.Remove && listed:

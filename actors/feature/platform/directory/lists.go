@@ -71,7 +71,8 @@ func readPage(v *entity.View, list pb.DirectoryItem_List, cursor string, limit u
 	if err != nil {
 		return p, err
 	}
-	p.items, p.total = all[0].Items, all[0].Totals.Count
+	p.items = all[0].Items
+	p.total = all[0].Totals.Count
 	slices.SortStableFunc(p.items, comparePositions)
 	if isNewestFirst(list) {
 		slices.Reverse(p.items)
@@ -155,7 +156,8 @@ func describeConversation(v *entity.View, _ *pb.DescribeConversationRequest) (*p
 	item := &pb.ListedConversation{ConversationId: v.Self().ID, Type: info.Type, Name: info.Name, Members: info.Members, CreatedAt: info.CreatedAt}
 	if room, ok := conversation.Rooms.Get(v); ok {
 		_, occupants := v.Occupants(0, 0)
-		item.OwnerId, item.Members = room.OwnerId, uint32(occupants)
+		item.OwnerId = room.OwnerId
+		item.Members = uint32(occupants)
 		return item, nil
 	}
 	for key := range conversation.Admins.Scan(v, nil) {

@@ -39,7 +39,8 @@ func searchMembers(v *entity.View, req *pb.SearchMemberDirectoryRequest) (*pb.Se
 	var found []user.CardQuery
 	for i, id := range matches {
 		if len(found) == maxMatches {
-			accounts, more = accounts[:i], true
+			accounts = accounts[:i]
+			more = true
 			break
 		}
 		if id != "" && !user.HasBlocked(v, v.Person(id)) {

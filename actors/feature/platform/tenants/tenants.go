@@ -44,8 +44,10 @@ func create(tx *entity.Tx, req *pb.CreateTenantRequest) (*pb.CreateTenantRespons
 	if err := checkNumber(req.Tenant.GetNumber()); err != nil {
 		return nil, err
 	}
-	row, count := req.Tenant.CloneVT(), counts.Edit(tx)
-	name, app := pb.TenantByNameKey{Name: row.Name}, pb.TenantByAppKey{Org: row.Org, App: row.App}
+	row := req.Tenant.CloneVT()
+	count := counts.Edit(tx)
+	name := pb.TenantByNameKey{Name: row.Name}
+	app := pb.TenantByAppKey{Org: row.Org, App: row.App}
 	switch {
 	case byName.Has(tx, name):
 		return nil, errNameTaken.With(row.Name)
@@ -73,7 +75,8 @@ func set(tx *entity.Tx, req *pb.SetTenantRequest) (*pb.SetTenantResponse, error)
 	case row.Version != req.Version:
 		return nil, ErrChanged
 	}
-	row.Profile, row.Settings = req.Profile, req.Settings
+	row.Profile = req.Profile
+	row.Settings = req.Settings
 	put(tx, row)
 	return &pb.SetTenantResponse{}, nil
 }
@@ -134,15 +137,19 @@ func finishDeletion(tx *entity.Tx, req *pb.FinishTenantDeletionRequest) (*pb.Fin
 
 func list(v *entity.View, req *pb.ListTenantsRequest) (*pb.ListTenantsResponse, error) {
 	count, _ := counts.Get(v)
-	page, bytes := &pb.ListTenantsResponse{Total: count.GetTenants()}, 0
+	page := &pb.ListTenantsResponse{Total: count.GetTenants()}
+	bytes := 0
 	// Names are printable ASCII, so these two bytes sort before and after every character.
-	from, to := max(req.Prefix, req.After+"\x01"), req.Prefix+"\x7f"
+	from := max(req.Prefix, req.After+"\x01")
+	to := req.Prefix + "\x7f"
 	for _, named := range byName.ScanRange(v, pb.TenantByNameKey{Name: min(from, to)}, pb.TenantByNameKey{Name: to}) {
-		if page.More = len(page.Tenants) == int(min(cmp.Or(req.Limit, maxPage), maxPage)) || bytes >= maxPageBytes; page.More {
+		page.More = len(page.Tenants) == int(min(cmp.Or(req.Limit, maxPage), maxPage)) || bytes >= maxPageBytes
+		if page.More {
 			break
 		}
 		row := edit(v, named.Number)
-		page.Tenants, bytes = append(page.Tenants, row), bytes+row.SizeVT()
+		page.Tenants = append(page.Tenants, row)
+		bytes = bytes + row.SizeVT()
 	}
 	return page, nil
 }
@@ -193,13 +200,15 @@ func remove(tx *entity.Tx, row *pb.StoredTenant) {
 }
 
 func putInState(tx *entity.Tx, row *pb.StoredTenant, state pb.StoredTenant_State) {
-	row.State, row.ChangedAt = state, tx.Now().UnixMilli()
+	row.State = state
+	row.ChangedAt = tx.Now().UnixMilli()
 	put(tx, row)
 }
 
 // put stores a tenant's row with the next version.
 func put(tx *entity.Tx, row *pb.StoredTenant) {
-	key, count := pb.StoredTenantKey{Number: row.Number}, counts.Edit(tx)
+	key := pb.StoredTenantKey{Number: row.Number}
+	count := counts.Edit(tx)
 	if old, ok := tenants.Get(tx, key); ok {
 		byVersion.Delete(tx, pb.TenantByVersionKey{Version: old.Version})
 	}

@@ -44,7 +44,8 @@ func record(tx *entity.Tx, req *pb.RecordMeteringRequest) (*pb.RecordMeteringRes
 	if req.Connections > 0 {
 		row.Nodes = append(row.Nodes, &pb.MeteredDay_Node{Name: req.Node, Connections: req.Connections, RecordedAt: tx.Now().UnixMilli()})
 	}
-	old, more := row.Totals, req.Counts
+	old := row.Totals
+	more := req.Counts
 	row.Totals = &pb.TenantUsageDay{
 		Date:            more.Date,
 		Messages:        old.GetMessages() + more.Messages,

@@ -35,7 +35,8 @@ func preSendFeatureMessage(tx *entity.Tx, sent *pb.MessageSent) error {
 
 // showCallback skips a message that has been revoked, because its revocation follows.
 func showCallback(v *entity.View, req *pb.ShowCallbackRequest) (*pb.ShowCallbackResponse, error) {
-	resp, event := &pb.ShowCallbackResponse{}, v.Event(req.Seq)
+	resp := &pb.ShowCallbackResponse{}
+	event := v.Event(req.Seq)
 	if event == nil || !conversation.HasCallbacks(v) {
 		return resp, nil
 	}
@@ -52,7 +53,8 @@ func showCallback(v *entity.View, req *pb.ShowCallbackRequest) (*pb.ShowCallback
 	case *pb.MessageRevoked:
 		if original := v.Event(body.Seq); original != nil {
 			resp.Message = conversation.NewCallbackMessage(v, original.By, req.Seq, nil)
-			resp.Message.At, resp.Message.RevokedSeq = event.At, body.Seq
+			resp.Message.At = event.At
+			resp.Message.RevokedSeq = body.Seq
 		}
 	}
 	return resp, nil

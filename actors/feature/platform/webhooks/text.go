@@ -48,7 +48,8 @@ func textFields(d protoreflect.MessageDescriptor, outer pb.TextField_Use, seen m
 		if seen[f] {
 			continue
 		}
-		if seen[f] = true; isText(f) {
+		seen[f] = true
+		if isText(f) {
 			all = append(all, f)
 		} else if f.Message() != nil {
 			all = append(all, textFields(f.Message(), f.use, seen)...)
@@ -106,7 +107,8 @@ func (t *sharedText) collect(m protoreflect.Message, outer pb.TextField_Use) {
 		switch f := fields.Get(i); {
 		case !m.Has(f):
 		case f.IsList():
-			list, use := m.Get(f).List(), useOf(f, outer)
+			list := m.Get(f).List()
+			use := useOf(f, outer)
 			for j := range list.Len() {
 				t.add(list.Get(j), use)
 			}

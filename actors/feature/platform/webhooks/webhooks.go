@@ -46,7 +46,8 @@ func optionsOf(event proto.Message) *pb.EventType {
 
 // show returns a conversation event with the tenant's unrestricted read access.
 func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, error) {
-	event, post := v.Event(req.Seq), req.Seq
+	event := v.Event(req.Seq)
+	post := req.Seq
 	if event == nil || conversation.IsThread(v) && event.Type.Name == "GroupDissolved" { // Deleting a post implies that its thread is deleted.
 		return &pb.ShowWebhookResponse{}, nil
 	}
@@ -56,7 +57,8 @@ func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, 
 	scope := entity.FullScope
 	scope.Hidden = func(seq uint64) bool { return seq != req.Seq && seq != post && !quotable(v, seq) }
 	resp := logged(v, req.Seq, scope)
-	resp.HiddenFrom, resp.Setting = conversation.ClosedAt(v, req.Seq, post), settingOf(v, post)
+	resp.HiddenFrom = conversation.ClosedAt(v, req.Seq, post)
+	resp.Setting = settingOf(v, post)
 	return resp, nil
 }
 

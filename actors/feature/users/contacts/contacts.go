@@ -137,7 +137,8 @@ func unlink(tx *entity.Tx, who uint64) {
 // count adjusts the contact counter. It returns an error if the result would exceed max_contacts.
 func count(tx *entity.Tx, by int) error {
 	book := books.Edit(tx)
-	n, most := int(book.Contacts)+by, maxContacts.Of(tx)
+	n := int(book.Contacts) + by
+	most := maxContacts.Of(tx)
 	if by > 0 && n > most {
 		return errTooManyContacts.With(most)
 	}
@@ -164,7 +165,8 @@ func check(v *entity.View, report func(sentence string)) {
 	book, _ := books.Get(v)
 	n, found := 0, 0
 	for _, contact := range user.Contacts.Scan(v, nil) {
-		if n++; contact.Imported {
+		n++
+		if contact.Imported {
 			found++
 		}
 	}

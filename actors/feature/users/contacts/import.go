@@ -69,7 +69,8 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 		return nil, errContactsBeingDeleted
 	}
 	var fresh []string
-	resp, freshDigits := &pb.ImportContactsResponse{}, map[uint64]bool{}
+	resp := &pb.ImportContactsResponse{}
+	freshDigits := map[uint64]bool{}
 	for _, c := range req.Contacts {
 		digits, ok := phonenumber.ParseIn(c.PhoneNumber, req.CallingCode)
 		if !ok {
@@ -82,7 +83,8 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 		key := pb.ImportedContactKey{Number: tx.HashPhone(digits)}
 		row := user.AddressBook.Edit(tx, key)
 		if !user.AddressBook.Has(tx, key) {
-			fresh, freshDigits[digits] = append(fresh, key.Number), true
+			fresh = append(fresh, key.Number)
+			freshDigits[digits] = true
 		}
 		row.FirstName, row.LastName = c.FirstName, c.LastName
 		user.AddressBook.Put(tx, key, row)
@@ -122,12 +124,14 @@ func isIdle(v entity.Viewer) bool {
 // lookups.
 func chargeLookups(tx *entity.Tx, book *pb.ContactBook, fresh int) error {
 	account, _ := user.Accounts.Get(tx)
-	most, age := maxLookups.Of(tx), tx.Now().Sub(time.UnixMilli(account.GetCreatedAt()))
+	most := maxLookups.Of(tx)
+	age := tx.Now().Sub(time.UnixMilli(account.GetCreatedAt()))
 	if age < firstDays {
 		most = min(most, maxFirstLookups.Of(tx))
 	}
 	if began := tx.Now().Sub(time.UnixMilli(book.LookupsSince)); began < 0 || began >= lookupWindow {
-		book.Lookups, book.LookupsSince = 0, tx.Now().UnixMilli()
+		book.Lookups = 0
+		book.LookupsSince = tx.Now().UnixMilli()
 	}
 	book.Lookups += uint32(fresh)
 	book.Imported += uint32(fresh)
@@ -152,7 +156,8 @@ func lookUp(tx *entity.Tx, req *pb.LookUpNumbersRequest) (*pb.LookUpNumbersRespo
 		scheduleRetry(tx, book)
 		books.Put(tx, book)
 	}
-	numbers, next := req.Numbers, ""
+	numbers := req.Numbers
+	next := ""
 	if numbers == nil {
 		numbers, next = unmatchedNumbers(tx, req.After)
 	}
@@ -184,7 +189,8 @@ func unmatchedNumbers(v entity.Viewer, after string) (numbers []string, next str
 		if row.UserId == "" && !row.Spent {
 			numbers = append(numbers, key.Number)
 		}
-		if rows++; rows == pageRows || len(numbers) == pageNumbers {
+		rows++
+		if rows == pageRows || len(numbers) == pageNumbers {
 			return numbers, key.Number
 		}
 	}
@@ -223,7 +229,8 @@ func unlinkContact(tx *entity.Tx, req *pb.UnlinkContactRequest) (*pb.UnlinkConta
 		if row.UserId != "" && tx.Person(row.UserId).Number == req.User {
 			user.AddressBook.Put(tx, key, &pb.ImportedContact{FirstName: row.FirstName, LastName: row.LastName, Spent: true})
 		}
-		if rows++; rows == pageRows {
+		rows++
+		if rows == pageRows {
 			tx.Continue(&pb.UnlinkContactRequest{User: req.User, After: key.Number})
 			break
 		}
@@ -268,7 +275,8 @@ func forgetAll(tx *entity.Tx) {
 	if book.Imported == 0 || book.Clearing {
 		return
 	}
-	book.LookAt, book.Clearing = 0, true
+	book.LookAt = 0
+	book.Clearing = true
 	books.Put(tx, book)
 	tx.CancelTimer(nil, &pb.LookUpNumbersRequest{})
 	tx.Continue(&pb.ClearContactsRequest{})
@@ -280,7 +288,8 @@ func deleteEntries(tx *entity.Tx) bool {
 	var numbers []string
 	for key := range user.AddressBook.Scan(tx, nil) {
 		user.AddressBook.Delete(tx, key)
-		if numbers = append(numbers, key.Number); len(numbers) == pageNumbers {
+		numbers = append(numbers, key.Number)
+		if len(numbers) == pageNumbers {
 			break
 		}
 	}
@@ -311,12 +320,14 @@ func clear(tx *entity.Tx, req *pb.ClearContactsRequest) (*pb.ClearContactsRespon
 		return &pb.ClearContactsResponse{}, nil
 	}
 	var gone []pb.SavedContactKey
-	rows, last := 0, uint64(0)
+	rows := 0
+	last := uint64(0)
 	for key, contact := range user.Contacts.ScanAfter(tx, nil, pb.SavedContactKey{User: req.After}) {
 		if contact.Imported {
 			gone = append(gone, key)
 		}
-		if rows++; rows == pageRows || len(gone) == pageCleared {
+		rows++
+		if rows == pageRows || len(gone) == pageCleared {
 			last = key.User
 			break
 		}

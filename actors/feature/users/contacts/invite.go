@@ -38,7 +38,8 @@ func countImports(tx *entity.Tx, req *pb.CountImportsRequest) (*pb.CountImportsR
 	for _, number := range req.Numbers {
 		key := pb.ImportCountKey{Number: number}
 		row := importCounts.Edit(tx, key)
-		if row.Count += req.Delta; row.Count > 0 {
+		row.Count += req.Delta
+		if row.Count > 0 {
 			importCounts.Put(tx, key, row)
 		} else {
 			importCounts.Delete(tx, key)

@@ -100,13 +100,15 @@ func listRequests(v *entity.View, req *pb.ListFriendRequestsRequest) (*pb.ListFr
 	if err != nil {
 		return nil, err
 	}
-	resp, last := &pb.ListFriendRequestsResponse{}, uint64(0)
+	resp := &pb.ListFriendRequestsResponse{}
+	last := uint64(0)
 	for key, p := range pending.ScanAfter(v, nil, pb.PendingFriendKey{User: after}) {
 		if len(resp.Requests) == limit {
 			resp.Cursor = entity.Cursor(last)
 			break
 		}
-		if last = key.User; isPending(p, v.Now()) {
+		last = key.User
+		if isPending(p, v.Now()) {
 			resp.Requests = append(resp.Requests, p)
 		}
 	}

@@ -9,7 +9,9 @@ import (
 // decide applies one user's action on the pair's entity, and notifies the affected users.
 func decide(tx *entity.Tx, req *pb.DecideFriendRequest) (*pb.DecideFriendResponse, error) {
 	p := pairOf(tx, req.By, req.About)
-	me, other, now := p.me, p.other, tx.Now().UnixMilli()
+	me := p.me
+	other := p.other
+	now := tx.Now().UnixMilli()
 	switch req.Decision {
 	case pb.DecideFriendRequest_ASK, pb.DecideFriendRequest_JOIN:
 		switch {
@@ -35,7 +37,8 @@ func decide(tx *entity.Tx, req *pb.DecideFriendRequest) (*pb.DecideFriendRespons
 		p.unfriend()
 	case pb.DecideFriendRequest_BLOCK:
 		p.unfriend()
-		me.Blocks, other.AskedUntil = true, 0
+		me.Blocks = true
+		other.AskedUntil = 0
 	case pb.DecideFriendRequest_UNBLOCK:
 		me.Blocks = false
 	}
@@ -93,7 +96,9 @@ func (p pair) befriend() {
 		return
 	}
 	for _, s := range []*pb.FriendSide{p.me, p.other} {
-		s.FriendSince, s.AskedUntil, s.QuietUntil = p.Now().UnixMilli(), 0, 0
+		s.FriendSince = p.Now().UnixMilli()
+		s.AskedUntil = 0
+		s.QuietUntil = 0
 	}
 	p.tell(p.me.UserId, p.other.UserId, pb.FriendChanged_FRIEND, nil)
 	p.tell(p.other.UserId, p.me.UserId, pb.FriendChanged_FRIEND, nil)
@@ -122,7 +127,8 @@ func syncState(tx *entity.Tx, req *pb.SyncFriendStateRequest) (*pb.SyncFriendSta
 	}
 	other := tx.Person(req.OtherId)
 	user.AddPairDataLocation(tx, req.UserId, req.OtherId)
-	key, resp := pb.FriendKey{User: other.Number}, &pb.SyncFriendStateResponse{}
+	key := pb.FriendKey{User: other.Number}
+	resp := &pb.SyncFriendStateResponse{}
 	request, asked := pending.Get(tx, pb.PendingFriendKey(key))
 	switch req.State {
 	case pb.FriendChanged_FRIEND:

@@ -69,7 +69,8 @@ func send(tx *entity.Tx, other entity.Caller, req *pb.SendFriendRequest, said *p
 // tellPair sends this user's action to the pair's entity.
 func tellPair(tx *entity.Tx, other string, req *pb.DecideFriendRequest) {
 	account, _ := user.Accounts.Get(tx)
-	req.By, req.About = account.GetUserId(), other
+	req.By = account.GetUserId()
+	req.About = other
 	user.AddPairDataLocation(tx, req.By, other)
 	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.DirectNumber(req.By, other)), req)
 }
@@ -77,9 +78,12 @@ func tellPair(tx *entity.Tx, other string, req *pb.DecideFriendRequest) {
 // mayAsk enforces the sender's limits on wrong answers, daily requests, pending requests and friends. It
 // runs on the sender's entity, so concurrent requests from several devices cannot exceed them.
 func mayAsk(tx *entity.Tx, other entity.Caller) error {
-	made, wrong, open := 0, 0, 0
+	made := 0
+	wrong := 0
+	open := 0
 	for _, a := range recentAttempts(tx) {
-		if made++; a.Wrong && a.User == other.Number {
+		made++
+		if a.Wrong && a.User == other.Number {
 			wrong++
 		}
 	}

@@ -33,7 +33,8 @@ func tag(tx *entity.Tx, req *pb.TagFriendRequest) (*pb.TagFriendResponse, error)
 	}
 	key := pb.FriendKey{User: other.Number}
 	if f := user.Friends.Edit(tx, key); f.Starred != req.Starred || !slices.Equal(f.Tags, tags) {
-		f.Starred, f.Tags = req.Starred, tags
+		f.Starred = req.Starred
+		f.Tags = tags
 		user.Friends.Put(tx, key, f)
 		tx.Emit(&pb.FriendTagged{UserId: req.UserId})
 	}
@@ -46,7 +47,8 @@ func normalizeTags(tags []string) (tidied []string, err error) {
 		return nil, errTooManyFriendTags.With(maxTags)
 	}
 	for _, t := range tags {
-		switch t = norm.NFC.String(strings.TrimSpace(t)); {
+		t = norm.NFC.String(strings.TrimSpace(t))
+		switch {
 		case utf8.RuneCountInString(t) > maxTagChars:
 			return nil, errFriendTagTooLong.With(maxTagChars)
 		case !strings.ContainsFunc(t, unicode.IsGraphic) || strings.ContainsFunc(t, unicode.IsControl):

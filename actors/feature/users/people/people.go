@@ -75,7 +75,8 @@ func status(v *entity.View, req *pb.PersonStatusRequest) (*pb.PersonStatusRespon
 	resp := user.Status(v, other)
 	if v.Caller().Ref() == v.Self() { // Only the user's own scheduled messages need this row.
 		own, _ := user.Credentials.Get(v)
-		resp.ReclaimedAt, resp.ReclaimedBy = own.GetReclaimedAt(), own.GetReclaimedBy()
+		resp.ReclaimedAt = own.GetReclaimedAt()
+		resp.ReclaimedBy = own.GetReclaimedBy()
 	}
 	return resp, nil
 }
@@ -109,13 +110,15 @@ func show(v *entity.View, userID string, decide func(pb.PrivacyAction) user.Deci
 		}
 		return said
 	}
-	card.Avatar, card.Bio = shown(p.GetAvatar(), pb.PrivacyAction_SEE_PROFILE), shown(p.GetBio(), pb.PrivacyAction_SEE_BIO)
+	card.Avatar = shown(p.GetAvatar(), pb.PrivacyAction_SEE_PROFILE)
+	card.Bio = shown(p.GetBio(), pb.PrivacyAction_SEE_BIO)
 	card.PhoneNumber = shown(p.GetPhoneNumber(), pb.PrivacyAction_SEE_NUMBER)
 	if user.GenderAndInterests.Of(v) {
 		card.Gender = shown(p.GetGender(), pb.PrivacyAction_SEE_GENDER)
 	}
 	if follows, ok := user.FollowCounts.Get(v); ok && decide(pb.PrivacyAction_SEE_FOLLOWS).Allowed {
-		card.Followers, card.Followed = follows.GetFollowers(), follows.GetFollowed()
+		card.Followers = follows.GetFollowers()
+		card.Followed = follows.GetFollowed()
 	}
 	seen, _ := user.LastSeen.Get(v)
 	card.Presence = &pb.PersonPresence{Online: v.Online(), LastSeen: seen.GetAt(), Status: seen.GetStatus()}

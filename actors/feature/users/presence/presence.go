@@ -52,7 +52,8 @@ func setStatus(tx *entity.Tx, req *pb.SetStatusRequest) (*pb.SetStatusResponse, 
 	if row.Status == req.Status {
 		return &pb.SetStatusResponse{}, nil
 	}
-	row.Status, row.At = req.Status, tx.Now().Truncate(seenInterval).UnixMilli()
+	row.Status = req.Status
+	row.At = tx.Now().Truncate(seenInterval).UnixMilli()
 	user.LastSeen.Put(tx, row)
 	tx.Emit(&pb.StatusChanged{})
 	return &pb.SetStatusResponse{}, nil

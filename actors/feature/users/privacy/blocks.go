@@ -20,9 +20,11 @@ func block(tx *entity.Tx, req *pb.BlockRequest) (*pb.BlockResponse, error) {
 	if user.HasBlocked(tx, other) {
 		return &pb.BlockResponse{}, nil
 	}
-	n, most := 0, maxBlocked.Of(tx)
+	n := 0
+	most := maxBlocked.Of(tx)
 	for range user.Blocked.Scan(tx, nil) {
-		if n++; n >= most {
+		n++
+		if n >= most {
 			return nil, errTooManyBlockedUsers.With(most)
 		}
 	}

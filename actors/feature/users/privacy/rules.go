@@ -73,7 +73,8 @@ func setException(tx *entity.Tx, req *pb.SetPrivacyExceptionRequest) (*pb.SetPri
 		return nil, entity.ErrFieldInvalid.With("rule", "must be ALLOWED, REFUSED or RULE_UNSPECIFIED")
 	}
 	key := pb.PrivacyRuleKey{Act: uint32(req.Act)}
-	rule, changed := user.Rules.Edit(tx, key), false
+	rule := user.Rules.Edit(tx, key)
+	changed := false
 	for _, id := range req.UserIds {
 		change, err := exceptOne(tx, req, id, rule)
 		if err != nil {
@@ -139,7 +140,8 @@ func listExceptions(v *entity.View, req *pb.PrivacyExceptionsRequest) (*pb.Priva
 	if err != nil {
 		return nil, err
 	}
-	resp, act := &pb.PrivacyExceptionsResponse{}, uint32(req.Act)
+	resp := &pb.PrivacyExceptionsResponse{}
+	act := uint32(req.Act)
 	rows := user.Exceptions.ScanAfter(v, pb.PrivacyExceptionByAct(act), pb.PrivacyExceptionKey{Act: act, User: after})
 	resp.Exceptions, resp.Cursor = entity.TakePage(rows, limit, func(k pb.PrivacyExceptionKey) uint64 { return k.User })
 	return resp, nil

@@ -34,7 +34,8 @@ func Detect(text string, marked []Entity) (found []Entity) {
 			}
 		}
 		_, space := utf8.DecodeRuneInString(text[end:])
-		offset, text = offset+units(text[:end+space]), text[end+space:]
+		offset = offset + units(text[:end+space])
+		text = text[end+space:]
 	}
 	return found
 }

@@ -116,7 +116,8 @@ func (b *builder) endTag(name string, position int) error {
 	}
 	if last := len(b.entities) - 1; name == "pre" && last >= 0 { // <pre><code>…</code></pre> is one code block.
 		if code := b.entities[last]; code.Type == "code" && code.Offset == open.Offset && code.End() == b.length {
-			open.Value, b.entities = code.Value, b.entities[:last]
+			open.Value = code.Value
+			b.entities = b.entities[:last]
 		}
 	}
 	b.end()

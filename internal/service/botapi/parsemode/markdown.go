@@ -91,7 +91,8 @@ func Markdown(input string) (string, []Entity, error) {
 			return "", nil, errorAt(p.innermost().position, "Can't find end of the entity starting")
 		}
 		p.write(text)
-		if p.rest = rest; d.kind == "text_link" && p.skip("(") {
+		p.rest = rest
+		if d.kind == "text_link" && p.skip("(") {
 			p.innermost().Value, p.rest, _ = strings.Cut(p.rest, ")")
 		}
 		p.end()

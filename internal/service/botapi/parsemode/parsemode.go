@@ -53,10 +53,12 @@ func Normalize(text string, entities []Entity) (string, []Entity) {
 		if end := ends[len(ends)-1]; e.End() > end {
 			rest := Entity{e.Type, end, e.End() - end, e.Value}
 			i, _ := slices.BinarySearchFunc(pending, rest, Compare)
-			pending, e.Length = slices.Insert(pending, i, rest), end-e.Offset
+			pending = slices.Insert(pending, i, rest)
+			e.Length = end - e.Offset
 		}
 		if e.Length > 0 {
-			ends, out = append(ends, e.End()), append(out, Entity{e.Type, e.Offset - indent, e.Length, e.Value})
+			ends = append(ends, e.End())
+			out = append(out, Entity{e.Type, e.Offset - indent, e.Length, e.Value})
 		}
 	}
 	return text[indent:], out
@@ -122,7 +124,8 @@ func (b *builder) end() {
 	if e.Type == "text_link" && e.Value == "" {
 		e.Value = b.text.String()[e.start:]
 	}
-	if e.Length = b.length - e.Offset; e.Length > 0 && e.Type != "" {
+	e.Length = b.length - e.Offset
+	if e.Length > 0 && e.Type != "" {
 		b.entities = append(b.entities, e.Entity)
 	}
 	b.open = b.open[:len(b.open)-1]

@@ -237,7 +237,10 @@ func (d *driver) watch(ctx context.Context, cmd command) {
 			writeLine(object{"timeline": cmd.Chat, "messages": messagesJSON(messages[max(0, len(messages)-cmd.Tail):])})
 		}
 	})
-	d.timelines[cmd.Chat] = watchedTimeline{timeline, func() { cancel(); reporter.Wait() }}
+	d.timelines[cmd.Chat] = watchedTimeline{timeline, func() {
+		cancel()
+		reporter.Wait()
+	}}
 }
 
 func (d *driver) unwatch(chat uint64) {

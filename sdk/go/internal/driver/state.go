@@ -25,7 +25,8 @@ func (d *driver) state() object {
 		}
 		chats = append(chats, entry)
 	}
-	timelines, online := map[uint64]object{}, object{}
+	timelines := map[uint64]object{}
+	online := object{}
 	for id, t := range d.timelines {
 		timelines[id] = object{"has_older": t.HasOlder().Get(), "typing": t.Typing().Get(), "messages": messagesJSON(t.Messages().Get())}
 	}
