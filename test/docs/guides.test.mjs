@@ -340,7 +340,7 @@ test('curl sends an image, and tus-js-client a video over a network that keeps b
   const network = await reader.link(shared.server.port);
   Object.assign(reader.env, { KITH: `http://127.0.0.1:${network.port}`, TOKEN: token, CHAT: conversation_id });
   const code = Object.fromEntries((await codeBlocks('files')).map((b) => [b.name, b.code]));
-  await reader.adds('photo.jpg', await readFile(resolvePath('../../web/mockups/town.webp')));
+  await reader.adds('photo.jpg', await readFile(resolvePath('../../docs/images/town.webp')));
   await reader.runs(code.upload);
   assert.equal((await readFile(`${reader.dir}/small.jpg`)).readUInt16BE(), 0xffd8);
 

@@ -99,7 +99,7 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
 test('a client that is generated from /openapi.json compiles, and sends text and an image', async (reader) => {
   const server = await Server.start('tenants.demo.policy.end_to_end_encryption=true');
   reader.ends.push(() => server.stop());
-  const image = await readFile(resolvePath('../../web/mockups/town.webp'), 'base64');
+  const image = await readFile(resolvePath('../../docs/images/town.webp'), 'base64');
   await reader.hasPackages();
   await reader.adds('openapi.json', await get('/openapi.json'));
   await reader.adds(
