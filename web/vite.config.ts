@@ -1,6 +1,6 @@
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
-import { minifySync, type Plugin } from 'vite';
+import type { Plugin } from 'vite';
 import { defineConfig } from 'vitest/config';
 import { groups } from './chunks.ts';
 
@@ -12,33 +12,6 @@ const sdk = fileURLToPath(new URL('../sdk/typescript/src', import.meta.url));
 /** Blocks rendering until the script has applied the theme, to avoid a flash of the wrong background color. */
 const waitForColours = (html: string) =>
   html.replace('<script type="module"', '<script type="module" blocking="render"');
-
-/**
- * shrinkCentrifuge reduces the Centrifuge client, which is a fifth of the initial bundle. It strips debug
- * logging, map and shared poll subscriptions, and all transports except WebSocket. It also mangles private
- * members (prefixed with _), which is safe because the library never accesses these members by string.
- */
-function shrinkCentrifuge(code: string, id: string) {
-  if (!id.includes('/node_modules/centrifuge/')) return null;
-  const needed = code
-    .replace(/^ *(this|self)\._debug\(.*\);$/gm, ';')
-    .replace(/^( {4}\w*(?:[mM]ap[A-Z]|[sS]haredPoll|TrackRe|TrackError)\w*)\(.*\{\n[\s\S]*?^ {4}\}/gm, '$1() {}')
-    .replace(/return new (Webtransport|HttpStream|Sse|Sockjs)Transport\(/g, 'throw void (');
-  return minifySync(id, needed, { module: true, compress: false, mangle: false, mangleProps: { include: /^_[a-z]/ } })
-    .code;
-}
-
-/**
- * shrinkMarkdown halves markdown-it. It replaces the table of 2,000 named HTML entities with the common ones,
- * and omits the URL encoders, which messages/markdown-parser.ts turns off.
- */
-function shrinkMarkdown(code: string, id: string) {
-  if (!id.includes('/node_modules/markdown-it/')) return null;
-  const entities = JSON.stringify({ '&amp;': '&', '&lt;': '<', '&gt;': '>', '&quot;': '"', '&nbsp;': '\u00a0' });
-  return code
-    .replace(/^import .* from "entities";$/m, `const decodeHTMLStrict = (name) => (${entities})[name] ?? name;`)
-    .replace(/^import .*(mdurl|punycode) from .*$/gm, 'const $1 = {};');
-}
 
 /**
  * forbidTopLevelAwait fails the build if a module awaits outside a function. WebKit resolves a second import of
@@ -65,8 +38,6 @@ export default defineConfig({
   plugins: [
     forbidTopLevelAwait(),
     { name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } },
-    { name: 'shrink-centrifuge', apply: 'build', transform: shrinkCentrifuge },
-    { name: 'shrink-markdown', apply: 'build', transform: shrinkMarkdown },
   ],
   resolve: {
     alias: [

@@ -33,7 +33,7 @@ function roles(run: string, before: string, after: string): [open: boolean, clos
  */
 export function createParser(preset: 'zero' | 'default'): MarkdownIt {
   const md = markdownIt(preset);
-  md.normalizeLink = md.normalizeLinkText = (url) => url; // The build omits the URL encoder; see vite.config.ts.
+  md.normalizeLink = md.normalizeLinkText = (url) => url; // Keep URLs as they were typed.
   md.inline.State = class extends md.inline.State {
     override scanDelims(start: number) {
       const { src } = this;
