@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { Plugin } from 'vite';
 import { defineConfig } from 'vitest/config';
 import { groups } from './chunks.ts';
+import { assetFileNames, buildDirectory, chunkFileNames, hashBuild } from './file-names.ts';
 
 /** The server that `npm run dev` proxies API requests to. */
 const server = process.env.KITH ?? 'http://127.0.0.1:8000';
@@ -32,12 +33,13 @@ function awaits(node: unknown): boolean {
   return type === 'AwaitExpression' || kind === 'await using' || isForAwait || Object.values(node).some(awaits);
 }
 
-// The output of `make web` is committed and embedded in the server. The service worker reads files.json to find
-// the assets to cache for offline use.
+// The output of `make web` is committed and embedded in the server.
 export default defineConfig({
+  base: './', // Relative URLs keep the build's hash out of scripts and stylesheets.
   plugins: [
     forbidTopLevelAwait(),
     { name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } },
+    hashBuild(),
   ],
   resolve: {
     alias: [
@@ -54,22 +56,21 @@ export default defineConfig({
         // The service worker's directory is its scope. The server recognizes the encryption worker by its name, and
         // lets only it compile WebAssembly.
         entryFileNames: (chunk) =>
-          chunk.facadeModuleId?.includes('/encryption/') ? 'assets/encryption-worker-[hash].js' : 'worker.js',
+          chunk.facadeModuleId?.includes('/encryption/') ? `${buildDirectory}encryption-worker.js` : 'worker.js',
       },
     },
   },
   build: {
     target: ['chrome123', 'firefox121', 'safari17.5', 'ios17.5'],
-    manifest: 'files.json',
     assetsInlineLimit: 0,
     chunkSizeWarningLimit: 600, // LiveKit's client has 550 KB.
     modulePreload: { polyfill: false },
     rollupOptions: {
       checks: { ineffectiveDynamicImport: false, bundlerTimings: false }, // It still defers running the module.
       output: {
-        // The service worker identifies rarely used files by their names.
-        chunkFileNames: (chunk) =>
-          `assets/${chunk.facadeModuleId?.includes('/src/import/') ? 'import' : '[name]'}-[hash].js`,
+        entryFileNames: chunkFileNames,
+        chunkFileNames,
+        assetFileNames,
         codeSplitting: { groups },
         strictExecutionOrder: true, // A module runs when it is imported, not when its file loads.
       },

@@ -10,8 +10,15 @@ import (
 //go:embed dist console/dist
 var dist embed.FS
 
-// Files returns the built web client, with index.html at the root.
-func Files() fs.FS { return subFS("dist") }
+// Files returns the built web client, with index.html at the root. A file's path is its URL path, and
+// every path in assets contains a hash.
+func Files() fs.FS {
+	files, err := withBuildHash(subFS("dist"))
+	if err != nil {
+		panic(err) // Unreachable: files.json is embedded.
+	}
+	return files
+}
 
 // Console returns the built files of the operator console.
 func Console() fs.FS { return subFS("console/dist") }

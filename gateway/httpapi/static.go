@@ -17,11 +17,11 @@ const (
 	// indexFile is the file served at /.
 	indexFile = "index.html"
 
-	// hashedFiles is the directory of assets whose names include a content hash.
+	// hashedFiles is the directory of assets whose paths include a content hash.
 	hashedFiles = "assets/"
 
 	// encryptionWorker is the start of the name of the script that runs the encryption engine.
-	encryptionWorker = hashedFiles + "encryption-worker-"
+	encryptionWorker = "encryption-worker"
 
 	// cacheForever is the Cache-Control value for content-hashed assets.
 	cacheForever = "public, max-age=31536000, immutable"
@@ -164,7 +164,7 @@ func serveLazily(files fs.FS, name string) func(*Exchange) *Problem {
 
 func newStaticFile(name string, body []byte) *staticFile {
 	f := &staticFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", policy: pagePolicy, plain: body}
-	if strings.HasPrefix(name, encryptionWorker) {
+	if strings.HasPrefix(path.Base(name), encryptionWorker) {
 		f.policy = workerPolicy
 	}
 	f.tag = sync.OnceValue(func() string { return ETagOf(body) })

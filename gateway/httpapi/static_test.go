@@ -24,7 +24,7 @@ func withPage(t *testing.T) *fixture {
 		"worker.js":           {Data: []byte(script)},
 		"assets/main-7aF3.js": {Data: []byte(script)},
 
-		"assets/encryption-worker-9c.js": {Data: []byte(script)},
+		"assets/9c/encryption-worker.js": {Data: []byte(script)},
 		"assets/crypto-4d.wasm":          {Data: []byte(script)},
 	}, MapConfig{})
 	if err != nil {
@@ -97,7 +97,7 @@ func TestStatic_OnlyEncryptionWorkerMayCompileWasm(t *testing.T) {
 		"/worker.js":                      false,
 		"/assets/main-7aF3.js":            false,
 		"/assets/crypto-4d.wasm":          false,
-		"/assets/encryption-worker-9c.js": true,
+		"/assets/9c/encryption-worker.js": true,
 	} {
 		resp, _ := fx.get(t, http.MethodGet, path)
 		policies := resp.Header.Values("Content-Security-Policy")

@@ -6,5 +6,5 @@ export default defineConfig({
   base: '/console/',
   resolve: client.resolve,
   oxc: client.oxc,
-  build: { ...client.build, manifest: false, rollupOptions: {} },
+  build: { ...client.build, rollupOptions: {} },
 });

@@ -5,8 +5,8 @@ import { trustedScriptUrl } from './api/script-url.ts';
 import { language } from './i18n/index.ts';
 import workerUrl from './worker.ts?worker&url';
 
-/** The name of this module's file, whose hash changes with every build. */
-const build = import.meta.url.split('/').at(-1);
+/** The build's hash, which is the directory in this module's URL. */
+const build = import.meta.url.split('/').at(-2);
 
 // A new URL makes the browser install the worker again, which caches the files of this build and language.
 effect(() => {

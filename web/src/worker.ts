@@ -1,5 +1,5 @@
 // Service worker that caches the app for offline use and shows push notifications. Assets have
-// content-hashed names and are served cache-first. The HTML page is served network-first.
+// a hash in their paths and are served cache-first. The HTML page is served network-first.
 
 import { notify } from './push/notify.ts';
 
@@ -23,35 +23,26 @@ worker.addEventListener('fetch', (event) => {
     event.respondWith(kept(event.request));
 });
 
-interface ManifestEntry {
-  file: string;
-  css?: string[];
-  assets?: string[];
-}
-
 /** Only locations, imports, encryption, larger calls and the developer portal need these files. */
-const rarelyUsed = /^assets\/(h3-js|leaflet|layers|marker|towns|sfu|livekit|portal|import)|\.wasm$/;
+const rarelyUsed = /\/(h3-js|leaflet|layers|marker|towns|sfu|livekit|portal|import)|\.wasm$/;
 
 /** languageOf returns the language that a file is for, if it is only for one. */
-const languageOf = (name: string) => (name.startsWith('assets/hanzi') ? 'zh' : /^assets\/(en|ru|zh)-/.exec(name)?.[1]);
+const languageOf = (path: string) => (path.includes('/hanzi') ? 'zh' : /\/(en|ru|zh)[-.]/.exec(path)?.[1]);
 
 /** fill caches the files that the user is likely to need offline. The others are cached on first use. */
 async function fill() {
-  const files = Object.values((await (await fetch('/files.json')).json()) as Record<string, ManifestEntry>);
-  const names = new Set(
-    files.flatMap((f) => [f.file, ...(f.css ?? []), ...(f.assets ?? [])]).filter((name) => name.startsWith('assets/')),
-  );
+  const { assets } = (await (await fetch('/files.json')).json()) as { assets: string[] };
   const language = new URLSearchParams(location.search).get('language');
   const cache = await caches.open(place);
-  const cached = (await cache.keys()).map((request) => new URL(request.url).pathname.slice(1));
-  const missing = [...names].filter(
-    (name) => !cached.includes(name) && !rarelyUsed.test(name) && (languageOf(name) ?? language) === language,
+  const cached = (await cache.keys()).map((request) => new URL(request.url).pathname);
+  const missing = assets.filter(
+    (path) => !cached.includes(path) && !rarelyUsed.test(path) && (languageOf(path) ?? language) === language,
   );
-  await cache.addAll([page, ...missing.map((name) => `/${name}`)]);
+  await cache.addAll([page, ...missing]);
   const tabs = await worker.clients.matchAll({ type: 'window', includeUncontrolled: true });
-  const outdated = cached.filter((name) => name.startsWith('assets/') && !names.has(name));
+  const outdated = cached.filter((path) => path.startsWith('/assets/') && !assets.includes(path));
   // Another tab may still run the previous build, whose files the server no longer has.
-  if (tabs.length <= 1) await Promise.all(outdated.map((name) => cache.delete(`/${name}`)));
+  if (tabs.length <= 1) await Promise.all(outdated.map((path) => cache.delete(path)));
   await worker.skipWaiting();
 }
 

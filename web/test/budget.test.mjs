@@ -43,7 +43,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
         await page.waitForFunction(() => navigator.serviceWorker.controller);
         proxy.requests = proxy.requests.filter(({ path }) => !path.endsWith('.wasm')); // Encryption needs it at once.
         const paths = assertCost(t, 'after sign-in', proxy, { requests: 60, kilobytes: 750 });
-        const languages = paths.flatMap((path) => /^\/assets\/(en|ru|zh)-/.exec(path)?.[1] ?? []);
+        const languages = paths.flatMap((path) => /^\/assets\/(?:\w+\/)?(en|ru|zh)[-.]/.exec(path)?.[1] ?? []);
         assert.deepEqual(new Set(languages), new Set([locale]));
       } finally {
         await context.close();

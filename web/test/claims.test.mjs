@@ -34,11 +34,9 @@ function claimTest(id, prepare) {
     const [{ page }, observe] = await prepare(fixture);
     assert.equal(await observe(), undefined);
     for (const fault of JSON.parse(claim.match(/^faults = (.*)/m)[1])) {
-      await page.route(/\/assets\/(?!encryption-worker).*\.js$/, (route) => {
-        const script = readFileSync(
-          new URL(`../dist${new URL(route.request().url()).pathname}`, import.meta.url),
-          'utf8',
-        );
+      await page.route(/\/assets\/\w+\/(?!encryption-worker).*\.js$/, (route) => {
+        const name = route.request().url().split('/').at(-1);
+        const script = readFileSync(new URL(`../dist/assets/build/${name}`, import.meta.url), 'utf8');
         return route.fulfill({ contentType: 'text/javascript', body: script.replace(...faults[fault]) });
       });
       await page.reload();

@@ -1,7 +1,6 @@
 // Locations in a chat: one point as a message, and a live location, of which nothing stays.
 
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
 import { axe, accessibilityViolations } from './accessibility.test.mjs';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
@@ -104,8 +103,8 @@ browserTest('two share their live locations, are told when they are near, and no
   assert.doesNotMatch(await ann.strip.innerHTML(), /Bob|href="#\/c/, 'the strip gives a hidden chat away');
 
   // Other screens bring stylesheets of their own, which must leave the strip alone.
-  for (const name of readdirSync(new URL('../dist/assets', import.meta.url)).filter((n) => /\.css(\.gz)?$/.test(n)))
-    await ann.page.addStyleTag({ url: `/assets/${name.replace('.gz', '')}` });
+  const { assets } = await ann.page.evaluate(async () => (await fetch('/files.json')).json());
+  for (const url of assets.filter((path) => path.endsWith('.css'))) await ann.page.addStyleTag({ url });
   assert.ok(
     await ann.strip.getByRole('button', { name: 'Stop' }).evaluate((stop) => stop.closest('p').offsetHeight < 200),
     'the strip covers the page',

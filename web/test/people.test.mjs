@@ -601,7 +601,7 @@ browserTest(
     await fixture.direct(ann, eve);
     await ann.call('Privacy.Block', { user_id: eve.id });
     await ann.page.goto('about:blank');
-    await ann.page.route('**/assets/*.js', (route) => setTimeout(() => route.continue().catch(() => {}), 600));
+    await ann.page.route('**/assets/**/*.js', (route) => setTimeout(() => route.continue().catch(() => {}), 600));
     await ann.page.addInitScript(() =>
       new MutationObserver(() =>
         queueMicrotask(() => {

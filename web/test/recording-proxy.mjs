@@ -24,6 +24,8 @@ export class RecordingProxy {
   /** Each request's path, and the bytes of its response. */
   requests = [];
   errors = [];
+  /** An optional function that receives each path. If it returns `{ type, body }`, the proxy responds with that. */
+  intercept;
   #sockets = new Set();
 
   static async open(port) {
@@ -42,6 +44,8 @@ export class RecordingProxy {
     }
     if (from.url === '/recording/script.js')
       return reply.writeHead(200, { 'Content-Type': 'text/javascript' }).end(`(${reportErrors})()`);
+    const replacement = await this.intercept?.(from.url);
+    if (replacement) return reply.writeHead(200, { 'Content-Type': replacement.type }).end(replacement.body);
     const record = { path: from.url, bytes: 0 };
     this.requests.push(record);
     const isPage = from.url === '/';

@@ -33,6 +33,7 @@ import './feed.test.mjs';
 import './assistant.test.mjs';
 import './messaging.test.mjs';
 import './formatting.test.mjs';
+import './update.test.mjs';
 import './drafts.test.mjs';
 import './data.test.mjs';
 import './bots.test.mjs';
