@@ -1,4 +1,4 @@
-// A reader has an empty folder, a shell and a browser, and does what the documentation says.
+// Simulates a reader of the documentation, with an empty folder, a shell and a browser.
 
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -63,7 +63,7 @@ class Reader {
     return symlink(resolvePath('node_modules'), join(this.dir, 'node_modules'));
   }
 
-  /** hasSDK gives them the SDK and a WebSocket. */
+  /** hasSDK installs the SDK and a WebSocket library in the reader's folder. */
   async hasSDK() {
     await mkdir(join(this.dir, 'node_modules'));
     for (const [name, from] of [
@@ -73,12 +73,15 @@ class Reader {
       await symlink(resolvePath(`${from}node_modules/${name}`), join(this.dir, 'node_modules', name));
   }
 
-  /** runs runs commands to their end, and returns what they print. */
+  /** runs runs shell commands to completion, and returns their output. */
   async runs(commands) {
     return (await promisify(execFile)('bash', ['-ec', commands], { cwd: this.dir, env: this.env })).stdout;
   }
 
-  /** starts leaves a command running. It waits until that prints a pattern, and returns its first group. */
+  /**
+   * starts runs a command in the background, waits for output that matches `pattern`, and returns the first capture
+   * group.
+   */
   async starts(command, pattern) {
     const child = spawn('bash', ['-c', `exec ${command}`], { cwd: this.dir, env: this.env });
     const ended = once(child, 'exit');
@@ -95,7 +98,7 @@ class Reader {
     return printed.match(pattern)[1];
   }
 
-  /** link opens a network that can fail. The port to which it leads, `to`, can be set later. */
+  /** link opens a proxy that can simulate network failures. Its target port, `to`, can be set later. */
   async link(to) {
     const link = await NetworkProxy.open();
     this.ends.push(() => link.close());
@@ -121,7 +124,7 @@ class Reader {
   }
 }
 
-/** accessibilityViolations returns what axe finds, and says if the page is wider than its window. */
+/** accessibilityViolations returns axe's violations, and reports a page that is wider than its window. */
 export const accessibilityViolations = (page) =>
   page.evaluate(async () => {
     const { violations } = await globalThis.axe.run(document, { resultTypes: ['violations'] });

@@ -10,7 +10,7 @@ import { Server } from '../../web/test/server.mjs';
 import { shared, until, Fixture } from '../../web/test/fixture.mjs';
 import { address, accessibilityViolations, codeBlocks, resolvePath, phone, test, defaultAddress } from './fixture.mjs';
 
-/** small are the variables of a server that a reader starts beside others. */
+/** small holds the environment variables that let several servers share a machine. */
 const small = {
   KITH_LISTEN__WS: '127.0.0.1:0',
   KITH_LISTEN__INTERNAL: '127.0.0.1:0',
@@ -58,11 +58,11 @@ async function followGuide(reader, server) {
   await enters(dan, 'Message', '<b>hello');
   const row = eve.getByRole('button', { name: /^dan/ });
   await until(['1'], () => row.locator('mark').allTextContents());
-  await row.dispatchEvent('click'); // A real click is lost if the list is drawn again in the middle of it.
+  await row.dispatchEvent('click'); // A real click is lost if the list renders again during the click.
   await enters(eve, 'Message', 'hi');
   await reads(dan, '<b>hello', 'hi');
 
-  network.silence(); // The next message is stored, and nobody hears of it.
+  network.silence(); // The server stores the next message, but no client receives the reply or the event.
   await enters(dan, 'Message', 'unanswered');
   await until(true, async () =>
     (await reader.runs(`kith call Dialogs.List {} --as eve --addr 127.0.0.1:${network.to}`)).includes('unanswered'),
@@ -79,7 +79,7 @@ async function followGuide(reader, server) {
   await until(['dan', 'offline'], () => row.locator('*').allTextContents());
 }
 
-/** community saves the files of that guide for a server, and returns what they export and print. */
+/** community saves the community guide's code, configured for a server, and returns its exports and output. */
 async function community(reader, port) {
   await reader.hasSDK();
   for (const { name, code } of await codeBlocks('community'))
@@ -139,7 +139,7 @@ test('the function for answers fills a gap, begins again with the model, and end
     until(want, () => {
       answer?.says('· ');
       return get();
-    }); // The server writes a piece when more comes.
+    }); // The server stores a chunk of the answer only when more text arrives.
   const shows = (words) => goesOn(words, () => shown?.match(/[a-z]+/g));
   answer.shows('early');
   await goesOn(true, async () =>
@@ -201,10 +201,13 @@ test('a back end signs tokens, manages a group with a key, and fetches a file as
   assert.match(
     await runs(`curl -s "http://${defaultAddress}/v1/files/$REF" -H "Authorization: Bearer $KEY"`),
     /requires a key with the moderate scope/,
-  ); // Without a user, a key gets only what was reported.
+  ); // Without a user, a server key can download only reported files.
 });
 
-/** fits checks that got has everything in want. A word with $ takes the value that it first meets. */
+/**
+ * fits checks that `got` contains everything in `want`. A string such as "$name" captures the actual value in
+ * `values`.
+ */
 function fits(got, want, values) {
   if (typeof want === 'string' && want.startsWith('$')) assert.ok((values[want.slice(1)] = got), want);
   else if (typeof want !== 'object') assert.equal(got, want);
@@ -360,6 +363,6 @@ test('curl sends an image, and tus-js-client a video over a network that keeps b
   });
   const ref = (await reader.runs('node tus.mjs')).trim();
   assert.ok(cuts >= 3 && sent < 2 * video.length, `${cuts} cuts, ${sent} bytes`);
-  // The header has lost its metadata.
+  // Skip the header, from which the server has removed the metadata.
   await reader.runs(`curl -sf "$KITH/v1/files/${ref}" -H "Authorization: Bearer $TOKEN" | cmp -i 2000 - video.webm`);
 });

@@ -10,7 +10,7 @@ test('somebody who has the web client finds a method on a phone, and tries it', 
   const page = await reader.browses(`http://${address()}/#token=${token}`, { ...phone, colorScheme: 'dark' });
   await until(true, () => page.evaluate(() => navigator.serviceWorker.controller !== null));
   await page.goto(`http://${address()}/docs/sync`);
-  reader.errors = []; // The client may have been left while it was loading a part.
+  reader.errors = []; // Navigating away may have interrupted the web client while it was loading a script.
   assert.deepEqual(await accessibilityViolations(page), []);
   await page.getByRole('button', { name: 'Contents' }).click();
   await page.getByLabel('Find a method').fill('groups create');

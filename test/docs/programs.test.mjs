@@ -1,4 +1,4 @@
-// What programs get from the reference: calls to copy, OpenAPI and the .proto files.
+// Tests the machine-readable parts of the API reference: code snippets, OpenAPI and the .proto files.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -42,7 +42,8 @@ const languages = {
       ({ token }, i) => `os.Setenv("KITH_TOKEN", "${token}"); call${i}(); os.Stdout.WriteString("\\n")\n`,
     );
     await reader.adds('main.go', `package main\nimport "os"\nfunc main() {\n${calls.join('')}}`);
-    return reader.runs(`go -C '${resolvePath('../..')}' run -trimpath "$PWD"/*.go`); // There it is the version that go.mod names.
+    // In the repository, Go uses the version in go.mod.
+    return reader.runs(`go -C '${resolvePath('../..')}' run -trimpath "$PWD"/*.go`);
   },
 };
 
@@ -89,7 +90,7 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
         return !refused;
       })
       .map((m) => m.operationId);
-    // The others need something first, such as a poll or an invitation.
+    // The remaining methods fail because they need existing data, such as a poll or an invitation.
     assert.ok(done.length > methods.length / 3, `${language}: only ${done} succeed`);
     for (const id of ['groupsCreate', 'messagesSend', 'messagesHistory', 'signInMethods'])
       assert.ok(done.includes(id), `${language}: ${id}`);

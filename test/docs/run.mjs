@@ -1,4 +1,4 @@
-// Runs the code of the documentation against the built server. `make docs` does, too.
+// Runs the documentation's code examples against the built server. Start it with `make docs`.
 
 import { after, before, describe, it } from 'node:test';
 import { shared } from '../../web/test/fixture.mjs';

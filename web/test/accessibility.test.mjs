@@ -1,4 +1,4 @@
-// Everybody can use it: by keyboard, with a screen reader, in every language, theme and width.
+// Tests accessibility: keyboard and screen reader use, in every language, theme and width.
 
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
@@ -16,7 +16,8 @@ for (const [view, settings] of Object.entries({
 })) {
   browserTest(`no screen has a barrier or is wider than the window: ${view}`, async (fixture) => {
     const { mirrored, ...browser } = settings;
-    const ann = await fixture.person('Ann', { reducedMotion: 'reduce', ...browser }); // Colours are read when they have changed.
+    // Without transitions, axe measures the final colors.
+    const ann = await fixture.person('Ann', { reducedMotion: 'reduce', ...browser });
     const places = await busyDay(fixture, ann);
     await ann.context.addInitScript({ path: axe });
     await ann.page.reload();
@@ -90,12 +91,12 @@ for (const colorScheme of ['light', 'dark']) {
   });
 }
 
-/** accessibilityViolations runs in the page. It returns what is wrong with the screen for somebody. */
+/** accessibilityViolations runs in the page. It returns the current screen's accessibility problems. */
 export async function accessibilityViolations() {
   const fading = document
     .getAnimations()
     .filter((a) => a.playState === 'running' && a.effect.getComputedTiming().endTime < 5000);
-  await Promise.allSettled(fading.map((a) => a.finished)); // Half way, colours have too little contrast.
+  await Promise.allSettled(fading.map((a) => a.finished)); // During a fade, colors have too little contrast.
   const { violations } = await globalThis.axe.run(document, { resultTypes: ['violations'] });
   const found = violations.flatMap((v) =>
     v.nodes.map((n) => `${v.help}: ${n.html.slice(0, 200)} ${n.any[0]?.message ?? ''}`),
@@ -104,7 +105,7 @@ export async function accessibilityViolations() {
   return scrollWidth > innerWidth ? [...found, `${scrollWidth} px in a window of ${innerWidth}`] : found;
 }
 
-/** busyDay gives somebody chats with something of everything in them, and returns the addresses of all screens. */
+/** busyDay fills Ann's chats with many kinds of content, and returns the URLs of all screens. */
 async function busyDay(fixture, ann) {
   const bob = await fixture.apiUser('Bob');
   const talk = await fixture.direct(ann, bob);
@@ -190,7 +191,7 @@ browserTest('one writes, edits and answers by keyboard alone', async (fixture) =
   await keyboard.type('at sevn');
   await keyboard.press('Enter');
   await bob.sees('at sevn');
-  await keyboard.press('ArrowUp'); // In an empty field: the last message again.
+  await keyboard.press('ArrowUp'); // In an empty composer, this edits the last message.
   await keyboard.press('Backspace');
   await keyboard.type('en');
   await keyboard.press('Enter');
@@ -323,13 +324,13 @@ browserTest('one makes a group, leads it and changes settings by keyboard alone'
   await page.locator('[data-theme=dark]').waitFor();
 });
 
-/** toMessage goes from where one writes to the last message. */
+/** toMessage moves the focus from the composer to the last message. */
 async function toMessage(person) {
   await tabTo(person, person.log, 'Shift+Tab');
   await person.page.keyboard.press('ArrowUp');
 }
 
-/** choose opens the menu of what has the focus, and goes to an item. */
+/** choose opens the focused element's menu, and moves to an item. */
 async function choose(person, name) {
   const { keyboard } = person.page;
   await keyboard.press('Enter');
@@ -341,10 +342,10 @@ async function choose(person, name) {
 
 const isFocused = (what) => what.evaluate((el) => el === document.activeElement);
 
-/** hasFocus waits until something has the focus. */
+/** hasFocus waits until an element has the focus. */
 const hasFocus = (what) => until(true, () => isFocused(what));
 
-/** tabTo presses Tab until something has the focus. */
+/** tabTo presses Tab until an element has the focus. */
 async function tabTo(person, what, key = 'Tab') {
   for (let i = 0; i < 40; i++) {
     if (await isFocused(what)) return;

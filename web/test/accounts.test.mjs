@@ -1,4 +1,4 @@
-// People sign up and in. Each test has a server of its own, with accounts.
+// Tests sign-up and sign-in. Each test starts its own server with accounts enabled.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -123,7 +123,7 @@ class Device {
     await this.sees('Your account was deleted');
   }
 
-  /** looksAt checks the screen with a text for barriers. */
+  /** looksAt waits for a text, and then checks the screen's accessibility. */
   async looksAt(text) {
     await this.sees(text);
     await this.page.mouse.move(0, 0);
@@ -133,7 +133,7 @@ class Device {
     await until([], () => this.page.evaluate(accessibilityViolations));
   }
 
-  /** scanned returns what a camera reads on the screen. */
+  /** scanned decodes the QR code on the screen. */
   async scanned() {
     const screenshot = await this.page.getByRole('img', { name: 'QR code' }).screenshot();
     const [dots, width, height] = await this.page.evaluate(
@@ -228,7 +228,7 @@ withAccounts(
     await second.looksAt('Scan this code');
     await first.page.goto(await second.scanned());
     await first.looksAt('on your network');
-    await first.press('Link device'); // A click that another site has lured them into does nothing.
+    await first.press('Link device'); // A click alone links no device, which prevents clickjacking.
     await first.enters({ 'Number shown above': '1' });
     await first.looksAt('The number doesn’t match');
     await first.letsItIn();
@@ -396,7 +396,7 @@ withAccounts(
   },
 );
 
-/** slowStorage runs in a page. Other tabs see late what it writes to local storage, as on a busy machine. */
+/** slowStorage runs in a page. It delays writes to local storage, so other tabs see them late, as on a busy machine. */
 function slowStorage() {
   if (location.protocol === 'about:') return;
   const late = new Map();
@@ -490,7 +490,8 @@ withAccounts(
     await sms.next();
     await ann.press('Call me instead');
     await ann.looksAt('We’re calling');
-    // This one answer is made up, because it takes a month. The tests of internal/service/signin let the month pass.
+    // This reply is faked, because an account takes a month to become dormant. The tests of internal/service/signin
+    // cover that delay.
     await ann.context.route('**/SignIn.Finish', (route) =>
       route.request().postDataJSON().sign_up ? route.continue() : route.fulfill({ json: { dormant: true } }),
     );
@@ -549,7 +550,8 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
   await laptop.press('I no longer have this number');
   await laptop.looksAt('the change takes several days');
   await byCode(laptop, 'New number', numbers[2]);
-  // The laptop is warned of its own change, too. If the warning comes before the reply, it is closed with the sheet of the change.
+  // The laptop also gets a warning about its own change. If the warning arrives before the reply, it closes together
+  // with the form.
   await laptop.page.addLocatorHandler(
     laptop.page.getByRole('button', { name: 'It was me' }),
     (button) => button.click(),
@@ -617,7 +619,10 @@ withAccounts(
   },
 );
 
-/** takesBack asks for a take-back on the first screen. Wrong codes make the sign-in unusual, so it waits. */
+/**
+ * takesBack starts account recovery from the sign-in screen. Wrong codes make the attempt suspicious, so the server
+ * delays it.
+ */
 async function takesBack(device) {
   await device.press('Recover my account');
   await device.looksAt('Use your oldest email');

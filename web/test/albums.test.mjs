@@ -52,7 +52,7 @@ browserTest(
     await sheet(bob).page.getByRole('textbox').fill('Cat falls in');
     await button(bob, 'Save').click();
 
-    for (const p of [ann, bob]) p.refusals.push(404); // A slow page asks for the image when it is hidden already.
+    for (const p of [ann, bob]) p.refusals.push(404); // A slow page may request the image after it is hidden.
     await goes(cat, album);
     await prints(cat).nth(1).click();
     await button(cat, 'Next').click();

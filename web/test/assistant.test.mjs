@@ -1,4 +1,4 @@
-// Assistants. Each test has a server of its own, whose model says what the test tells it to.
+// Tests assistants. Each test starts its own server, and scripts the answers of a fake model.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -48,7 +48,7 @@ async function opensTalk({ page }) {
   await page.getByRole('link', { name: /^Sage/ }).click();
 }
 
-/** looks checks that a screen has no barrier, and takes its image. */
+/** looks checks a screen's accessibility, and takes a screenshot. */
 async function looks(fixture, person, name) {
   await person.page.evaluate(await readFile(axe, 'utf8'));
   assert.deepEqual(await person.page.evaluate(accessibilityViolations), [], name);
@@ -102,7 +102,8 @@ browserTest(
     await until(`#/c/${group}/${meet}`, () => page.evaluate(() => location.hash));
     await ann.sees('Meet 07:30 at the Sha Ha slipway.');
 
-    await until('COMPLETE', async () => (await ann.call('Assistants.Usage')).uses[0].use.ending); // The record is completed apart from the answer.
+    // The server completes the usage record separately from the answer.
+    await until('COMPLETE', async () => (await ann.call('Assistants.Usage')).uses[0].use.ending);
     await page.evaluate(() => {
       location.hash = '#/settings/assistants';
     });
@@ -145,7 +146,7 @@ browserTest(
     await looks(fixture, ann, 'growing');
 
     await ann.log.evaluate((log) => {
-      // From now on the text is there exactly once, whatever the page does.
+      // From now on, every render must show the text exactly once.
       globalThis.counts = new Set();
       new MutationObserver(() => globalThis.counts.add(log.textContent.split('word3').length - 1)).observe(log, {
         subtree: true,

@@ -1,7 +1,6 @@
-// How long people wait on a processor that is four times slower than this one: the 95th
-// percentile of the time that the page's main thread computes until something is on the
-// screen. Other programs on the machine do not change it much.
-// Only the time that an edit takes to reach somebody else is real time. `make bench` runs it.
+// Measures UI latency with the CPU slowed down four times. Each result is the 95th percentile of the main thread's CPU
+// time until the screen updates, so other programs barely affect it. Only the delivery of an edit to another user is
+// measured in wall-clock time. Run it with `make bench`.
 
 import { shared, Fixture } from './fixture.mjs';
 
@@ -12,7 +11,7 @@ const p95 = (all) => all.sort((a, b) => a - b)[Math.floor(all.length * 0.95)];
 const report = (what, all, most) =>
   console.log(`${what.padEnd(44)} ${p95(all).toFixed(0).padStart(5)} ms   (at most ${most})`);
 
-/** painted runs in the page: it does something, and returns when that is on the screen. */
+/** painted runs in the page. It performs an action, and returns when the result is painted. */
 const painted = async (element, act) => {
   if (act === 'click') {
     const there = new Promise((resolve) => addEventListener('hashchange', resolve, { once: true }));
@@ -28,7 +27,7 @@ const painted = async (element, act) => {
   );
 };
 
-/** meterOf returns a function that says how long somebody's page has computed. It begins anew with each document. */
+/** meterOf returns a function that reports the CPU time of a user's page. A page load resets the time. */
 async function meterOf({ context, page }) {
   const devtools = await context.newCDPSession(page);
   await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });

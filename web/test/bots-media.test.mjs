@@ -1,4 +1,4 @@
-// What bots send besides text: formatted captions, animations, music, voice messages and quizzes.
+// Tests media from bots: formatted captions, animations, music, voice messages and quizzes.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';

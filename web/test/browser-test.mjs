@@ -6,7 +6,7 @@ import { Fixture } from './fixture.mjs';
 
 export const browserTests = [];
 
-/** browserTest adds a test. If it fails, it says what each person had on their screen. */
+/** browserTest registers a test. On failure, it reports the contents of each user's screen. */
 export function browserTest(name, body) {
   browserTests.push({
     name,
@@ -17,7 +17,8 @@ export function browserTest(name, body) {
       } catch (error) {
         for (const p of fixture.people.filter((p) => p.page && !p.page.isClosed())) {
           const image = join(tmpdir(), `kith-web-${p.id}.png`);
-          await p.page.screenshot({ path: image }).catch(() => {}); // The words below are left.
+          // Without a screenshot, the page's text is still reported.
+          await p.page.screenshot({ path: image }).catch(() => {});
           t.diagnostic(
             `${p.name} sees (${image}):\n${await p.page.locator('body').ariaSnapshot().catch(String)}\n${p.errors.join('\n')}`,
           );

@@ -1,4 +1,4 @@
-// What a visit may cost. Times are no test: `make bench` measures them.
+// Limits the requests and bytes of a visit. `make bench` measures load times.
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';

@@ -69,7 +69,7 @@ export const answersCall = (person, button = 'Answer') => click(incomingCall(per
 export const pressesInCall = (person, button) => click(callScreen(person), button);
 export const callStatusIs = (person, hasText) => callScreen(person).getByRole('status').filter({ hasText }).waitFor();
 
-/** mediaStats returns, for each open connection, what it has decoded and the candidate types that it uses. */
+/** mediaStats returns each open connection's counters of decoded media, and its candidate types. */
 export const mediaStats = ({ page }) =>
   page.evaluate(() => {
     const open = globalThis.peerConnections.filter((pc) => pc.signalingState !== 'closed');

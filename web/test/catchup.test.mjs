@@ -1,4 +1,4 @@
-// Catching up: what was missed, who said what, and reminders.
+// Tests catching up on unread chats, and reminders.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import { Server } from './server.mjs';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
-/** piledUp lets others talk about a lantern walk while Ann is away. */
+/** piledUp creates a group in which other users discuss a lantern walk while Ann is away. */
 async function piledUp(fixture, ann, [bob, cat, dan]) {
   const group = await fixture.group('Lantern walk', bob, ann, cat, dan);
   const own = await ann.says(group, 'I can help on Friday');
@@ -38,7 +38,8 @@ browserTest(
     const others = [await fixture.apiUser('Bob'), await fixture.apiUser('Cat'), await fixture.apiUser('Dan')];
     await ann.closesPage();
     const { group, asked } = await piledUp(fixture, ann, others);
-    await until(1, async () => (await ann.call('Catchup.Overview', {})).dialogs?.length); // Until her entity has heard that she has joined.
+    // Wait until Ann's user entity has recorded that she joined.
+    await until(1, async () => (await ann.call('Catchup.Overview', {})).dialogs?.length);
     await ann.opensApp();
     await ann.row('Lantern walk').getByText('ha 24').waitFor();
     await ann.opens('Lantern walk');

@@ -111,7 +111,7 @@ browserTest('typing goes to the open chat, and Back closes a sheet without leavi
   await page.evaluate(() => history.back());
   await page.getByRole('menu').waitFor({ state: 'detached' });
 
-  // A sheet that was closed in another way does not need a Back of its own.
+  // After its Close button closes a sheet, a single Back leaves the chat.
   await ann.chooses('Forward', 'Where?');
   await sheet.getByRole('button', { name: 'Close' }).click();
   await page.evaluate(() => history.back());

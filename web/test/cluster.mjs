@@ -16,7 +16,7 @@ const isReady = (node) =>
     () => false,
   );
 
-/** A Cluster begins as a single server. For a Fixture it is a Server. */
+/** A Cluster starts as a single server. A Fixture can use it in place of a Server. */
 export class Cluster extends Server {
   static async start() {
     const cluster = new Cluster();
@@ -30,7 +30,7 @@ export class Cluster extends Server {
   #turn = 0;
 
   async #pass(near) {
-    near.on('error', () => {}); // It is closed then.
+    near.on('error', () => {}); // The socket closes after an error.
     const ready = await this.ready(this.gateways.length ? this.gateways : this.nodes);
     if (!ready.length || near.destroyed) return near.destroy();
     const far = connect(ready[this.#turn++ % ready.length].port, '127.0.0.1');
@@ -48,12 +48,15 @@ export class Cluster extends Server {
     return (await Promise.all(servers.map(async (node) => (await isReady(node)) && node))).filter(Boolean);
   }
 
-  /** status is what a node says. The command fails if none can be spared, and prints it all the same. */
+  /**
+   * status returns a node's view of the cluster. If the cluster cannot survive the loss of a node, the command fails
+   * but still prints the status.
+   */
   async status(node) {
     return JSON.parse(await run('cluster', 'status', '--json', `--addr=${node.internal}`).catch((no) => no.stdout));
   }
 
-  /** isWhole waits until any one node can be lost. */
+  /** isWhole waits until the cluster can survive the loss of any one node. */
   async isWhole() {
     const look = async (node) => {
       const s = await this.status(node);
@@ -96,7 +99,7 @@ export class Cluster extends Server {
     return node.ended;
   }
 
-  /** starts starts a node that has ended. */
+  /** starts restarts a stopped node. */
   async starts(node) {
     const i = this.nodes.indexOf(node);
     this.nodes[i] = await Server.startIn(node.dir, [`cluster.name=node-${i + 1}`, 'log.level=error']);
@@ -111,6 +114,6 @@ export class Cluster extends Server {
     this.agent.destroy();
     const servers = [...this.nodes, ...this.gateways];
     for (const server of servers) server.process.kill('SIGKILL');
-    await Promise.allSettled(servers.map((server) => server.stop())); // Each says that it was killed.
+    await Promise.allSettled(servers.map((server) => server.stop())); // stop throws for a server that was killed.
   }
 }

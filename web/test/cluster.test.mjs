@@ -1,4 +1,4 @@
-// People do not notice what happens to the nodes of a cluster.
+// Tests that users can keep chatting while a cluster's nodes join, restart and fail.
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,27 +10,27 @@ import { until } from './fixture.mjs';
 const numbered = /\w+ \d+\./g;
 const numbersOf = async (name, reader) => (await reader.reads(new RegExp(`(?<=${name} )\\d+(?=\\.)`, 'g'))).map(Number);
 
-/** talk lets two people write numbered messages until it is told to rest. */
+/** talk makes two users send numbered messages until `rests` is called. */
 function talk(people) {
   let [count, going] = [0, true];
   const writing = (async () => {
     for (; going; await sleep(250), count++) await Promise.all(people.map((p) => p.writes(`${p.name} ${count + 1}.`)));
   })();
-  writing.catch(() => {}); // rests throws it.
+  writing.catch(() => {}); // `rests` rethrows the error.
   return {
-    /** flows waits until each has seen what the other wrote after this moment. */
+    /** flows waits until each user has seen a new message from the other. */
     async flows() {
       const next = count + 2;
       await Promise.all(
         people.map((p, i) => until(true, async () => (await numbersOf(people[1 - i].name, p)).at(-1) >= next)),
       );
     },
-    /** goesOn waits until each has written once more after this moment. */
+    /** goesOn waits until each user has sent another message. */
     async goesOn() {
       const next = count + 2;
       await until(true, () => count >= next);
     },
-    /** rests returns how many messages each has written. */
+    /** rests stops the users, and returns the number of messages that each has sent. */
     async rests() {
       going = false;
       await writing;
@@ -40,8 +40,8 @@ function talk(people) {
 }
 
 /**
- * watch notes when each message first appears in the page, and each screen that has one twice or out of order.
- * A gap is no fault yet: after a recovery, new messages may come a moment before those that were missed.
+ * watch records when each message first appears in the page, and any render with duplicate or misordered messages.
+ * Gaps are allowed: after a recovery, new messages may arrive just before the missed ones.
  */
 function watch() {
   Object.assign(window, { seen: {}, wrong: [] });
@@ -115,10 +115,11 @@ browserTest(
     await step('the leader is killed', () => cluster.ends(leader, 'SIGKILL'));
     await cluster.starts(leader);
     await cluster.isWhole();
-    // Only the leader is sure to have all that was acknowledged. If another node is left, the last moment may be lost.
+    // Only the leader is sure to have every acknowledged write. Recovering from another node could lose the latest
+    // writes.
     const last = await cluster.leader();
     await step('two are lost', async () => {
-      ann.link.silence(); // So one of her messages is stored without her knowing it, and her page sends it again after the recovery.
+      ann.link.silence(); // Ann misses the reply to a stored message, so her page resends it after the recovery.
       await chat.goesOn();
       await Promise.all(cluster.nodes.filter((node) => node !== last).map((node) => cluster.ends(node, 'SIGKILL')));
       ann.link.cut();

@@ -1,4 +1,4 @@
-// An operator in the console. Each test has a server of its own, with a webhook.
+// Tests the operator console. Each test starts its own server, with a webhook.
 
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
@@ -16,7 +16,7 @@ function inConsole(testName, body) {
     const [endpoint, port] = await listenOnFreePort();
     const hook = { url: `http://127.0.0.1:${port}`, status: 200, taken: [] };
     endpoint.on('request', async (request, reply) => {
-      const event = await json(request).catch(() => {}); // A browser asks, too.
+      const event = await json(request).catch(() => {}); // The browser also requests this URL, without JSON.
       if (hook.status === 200 && event?.data.event.type === 'MessageSent')
         hook.taken.push(request.headers['webhook-id']);
       reply.writeHead(hook.status, { 'Content-Type': 'text/html' }).end('<p>Another site');
@@ -73,7 +73,7 @@ inConsole(
     await page.sees('502 not delivered');
     const hurry = await page.getByRole('button', { name: 'Retry all' }).elementHandle();
     hook.status = 200;
-    await hurry.evaluate((button) => button.click()); // It is gone if the server's own next attempt was quicker.
+    await hurry.evaluate((button) => button.click()); // The button is gone if the server's automatic retry came first.
     await page.sees('0 conversations');
     await page.presses('Resend', page.getByRole('row').filter({ hasText: /message.*200 delivered/ }));
     await until(2, () => hook.taken.length);
@@ -127,7 +127,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     navigator.clipboard.writeText = async (text) => {
       window.copied = text;
     };
-  }); // All tests share the real one.
+  }); // Fake the clipboard, because all tests share the real one.
   const pages = {
     '': 'Messages.Send',
     users: '<b>Ann</b>',
@@ -179,7 +179,7 @@ inConsole(
       (url) => fetch(url, { method: 'POST', mode: 'no-cors', credentials: 'include', body: '{"dir":"forged"}' }),
       `http://${server.internal}/admin/backup`,
     );
-    await page.goto(link); // In the same browser that does no harm.
+    await page.goto(link); // The same browser may open the sign-in link again.
     await page.follows('Backups');
     await page.sees('No backups yet');
     assert.equal(await page.evaluate(() => document.cookie), '');

@@ -1,4 +1,4 @@
-// Places in the town of `kith dev`, whose clock runs fast: hours pass in seconds, and the town plays everybody's phone.
+// Tests location features in the demo of `kith dev`. Its clock runs fast, and it simulates every user's phone.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import { Server } from './server.mjs';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
-/** Twelve hours pass in 72 seconds. That is the latest at which people hear of a meeting. */
+/** Twelve hours pass in 72 seconds. Users are notified of an encounter within twelve hours. */
 const clock = 600;
 const hours = { timeout: 120_000 };
 

@@ -1,4 +1,4 @@
-// What people have written is not lost.
+// Tests that drafts are not lost.
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
@@ -74,7 +74,7 @@ browserTest('the list of chats says that a message was not sent', async (fixture
 
 browserTest('a waiting message can be discarded in any tab, and any tab sends the others', async (fixture) => {
   const { ann, bob, talk } = await fixture.chat();
-  await ann.page.reload(); // The device keeps the chat from now on.
+  await ann.page.reload(); // After the reload, the chat is in the device's cache.
   await ann.field.waitFor();
   await ann.goesOffline();
   await ann.writes('angry words');

@@ -1,4 +1,4 @@
-// What users do on the encryption screens. The tests and the screenshots share these steps.
+// User actions on the encryption screens, shared by the tests and the screenshots.
 
 import { readFile } from 'node:fs/promises';
 import { useEncryption } from './encryption-fixture.mjs';

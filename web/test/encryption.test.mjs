@@ -1,4 +1,4 @@
-// The encryption engine in real browsers: the main paths, and what a hostile server or a crash can do to it.
+// Tests the encryption engine in real browsers: the main paths, a hostile server, and crashes.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -220,7 +220,7 @@ browserTest(
     const { ann, bob, talk } = await twoUsers(fixture);
     const address = await addressOf(bob);
 
-    // Somebody drains Bob's one-time keys while he is offline. Ann's session then starts from his fallback key.
+    // Other users drain Bob's one-time keys while he is offline. Ann's session then starts from his fallback key.
     await bob.closesPage();
     for (const name of ['Eve', 'Fay', 'Gus']) {
       const drainer = await fixture.apiUser(name);

@@ -1,4 +1,4 @@
-// A model that speaks the OpenAI API and says what a test tells it to, piece by piece.
+// A fake model that implements the OpenAI API. The test supplies each chunk of the answer.
 
 import { createServer } from 'node:http';
 import { until } from './fixture.mjs';
@@ -38,13 +38,13 @@ class Answer {
   #alive;
 
   constructor({ messages }, reply) {
-    this.shown = messages.map((m) => m.content).join('\n'); // All that has left the server.
+    this.shown = messages.map((m) => m.content).join('\n'); // All text that the server sent to the model.
     this.#reply = reply;
-    this.#alive = setInterval(() => this.says(' '), 5000); // A test on a busy machine must not look like a silent model.
+    this.#alive = setInterval(() => this.says(' '), 5000); // Prevents the server's idle timeout on a busy machine.
     this.closed = new Promise((resolve) => reply.on('close', resolve)).then(() => clearInterval(this.#alive));
   }
 
-  /** source is the number by which the message with some words is cited. */
+  /** source returns the citation number of the message that contains `words`. */
   source(words) {
     return JSON.parse(this.shown.split('\n').find((line) => line.startsWith('{"source"') && line.includes(words)))
       .source;
@@ -54,7 +54,7 @@ class Answer {
     this.#chunk({ delta: { content }, finish_reason: null });
   }
 
-  /** shows says something, and enough behind it that the reviewer does not hold it back. */
+  /** shows streams a text, followed by enough padding that the server's content review releases the text. */
   shows(text) {
     this.says(`${text} ${'· '.repeat(130)}`);
   }

@@ -1,5 +1,5 @@
-// A push service on this machine, in place of the browser maker's. The server, the encryption and the service worker are
-// real. Only the browser's way to its maker is replaced: subscribing, and handing a push to the worker.
+// A local replacement for the browser vendor's push service. The server, the encryption and the service worker are
+// real. Only subscribing and the delivery of a push to the service worker are faked.
 
 import assert from 'node:assert/strict';
 import { createECDH, createPublicKey, randomBytes, verify } from 'node:crypto';
@@ -9,11 +9,11 @@ import { buffer } from 'node:stream/consumers';
 import ece from 'http_ece';
 
 export class FakePushService {
-  /** subscription is the one that the browser has, if any. */
+  /** The browser's current subscription, if any. */
   subscription;
   #failures = [];
 
-  /** serve becomes the push service of somebody's browser, from their next page on. */
+  /** serve starts a push service for a user's browser. It takes effect with the next page load. */
   static async serve(person) {
     const pushes = new FakePushService();
     pushes.server = createServer((request, reply) =>
@@ -34,7 +34,10 @@ export class FakePushService {
     return pushes;
   }
 
-  /** attach finds the worker. Chromium takes orders only through a tab, so an empty one stays open. */
+  /**
+   * attach finds the service worker. Chromium accepts DevTools commands only through a tab, so an empty tab stays
+   * open.
+   */
   async #attach({ context, link }) {
     this.browser = await context.newCDPSession(await context.newPage());
     const found = new Promise((resolve) =>
@@ -46,7 +49,7 @@ export class FakePushService {
     await this.browser.send('ServiceWorker.enable');
     this.registration = await found;
     this.worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
-    // Chromium removes a notification by itself after some seconds, which would look like a take-back. Here they stay.
+    // Keep notifications open. Chromium would close them after a few seconds, as if the server had withdrawn them.
     await this.worker.evaluate(() => {
       const show = registration.showNotification.bind(registration);
       registration.showNotification = (title, options) => show(title, { ...options, requireInteraction: true });
@@ -63,7 +66,7 @@ export class FakePushService {
     return this.subscription && { ...this.subscription, secret: undefined };
   }
 
-  /** take answers the server with a status, as RFC 8030 says. */
+  /** take handles a push from the server, and returns the HTTP status. See RFC 8030. */
   async #take(request) {
     const body = await buffer(request);
     const { endpoint, keys, key, secret } = this.subscription ?? {};
@@ -72,11 +75,15 @@ export class FakePushService {
     assert.match(request.headers.ttl, /^\d+$/);
     assert.equal(request.headers['content-encoding'], 'aes128gcm');
     const data = ece.decrypt(body, { version: 'aes128gcm', privateKey: secret, authSecret: keys.auth }).toString();
-    await this.browser.send('ServiceWorker.deliverPushMessage', { ...this.registration, data }).catch(() => {}); // The test has ended. If not, it misses the push.
+    // Delivery fails after the test has ended. A running test would notice the missing push.
+    await this.browser.send('ServiceWorker.deliverPushMessage', { ...this.registration, data }).catch(() => {});
     return 201;
   }
 
-  /** shown returns the notifications on the screen, as "title: body". It waits for its turn, like a page: see src/push/types.ts. */
+  /**
+   * shown returns the visible notifications, as "title: body". It takes the same lock as a page; see
+   * src/push/types.ts.
+   */
   async shown() {
     if (this.#failures.length) throw this.#failures[0];
     return this.worker.evaluate(() =>
@@ -105,7 +112,7 @@ export class FakePushService {
   }
 }
 
-/** checkVapid checks that a push is from the server with whose key the browser has subscribed: RFC 8292. */
+/** checkVapid checks that a push is signed with the server key of the browser's subscription. See RFC 8292. */
 function checkVapid(authorization, key, origin) {
   const [, head, claims, signature, k] = /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), ?k=([\w-]+)$/.exec(authorization);
   assert.equal(k, key.toString('base64url'));
@@ -125,7 +132,7 @@ function checkVapid(authorization, key, origin) {
   assert.ok(exp * 1000 > Date.now() && exp * 1000 <= Date.now() + 86_400_000, `the signature ends at ${exp}`);
 }
 
-/** installFakePushManager runs in the page, and leads its subscriptions to this service. */
+/** installFakePushManager runs in the page, and redirects its subscriptions to this service. */
 function installFakePushManager() {
   if (!globalThis.PushManager) return;
   const subscription = (s) =>

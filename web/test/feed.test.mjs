@@ -26,7 +26,7 @@ browserTest(
       await p.call('Groups.Join', { conversation_id: near });
       await p.call('Posts.View', { conversation_id: near, seqs: [older] });
     }
-    // The directory follows a moment behind, and the page asks it once. Bob may be told that he asks too often.
+    // Wait for the directory to update, because the page queries it only once. Bob's polling may hit the rate limit.
     await until(2, () => bob.call('Discovery.Find', { words: 'scullers' }).then(({ found }) => found?.length, String));
 
     const sent = [];
@@ -77,7 +77,7 @@ browserTest(
     await bob.says(near, 'Regatta on Sunday');
     await until(1, async () => (await ann.dialog(near)).state.unread && 1);
     await button('New posts').click();
-    await until(undefined, async () => (await ann.dialog(near)).state.unread); // A look at the feed clears the badge.
+    await until(undefined, async () => (await ann.dialog(near)).state.unread); // Opening the feed clears the badge.
     await post('new roof').getByText('5 views').waitFor();
     await post('Regatta').getByRole('link', { name: '0 comments' }).click();
     await page.getByRole('textbox', { name: 'Write a comment' }).waitFor();

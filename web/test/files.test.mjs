@@ -21,7 +21,7 @@ async function attaches(person, ...files) {
   await chooses(person, files, () => person.page.getByRole('menuitem', { name: 'Photo or video' }).click());
 }
 
-/** hands gives a file to the page by the events of the clipboard or of the mouse. */
+/** hands pastes or drops a file into the composer. */
 const hands = (person, type, { name, mimeType, buffer }) =>
   person.field.evaluate(
     (field, [type, name, mimeType, bytes]) => {
@@ -39,7 +39,7 @@ async function sends(person, caption) {
   await sheet(person).waitFor({ state: 'detached' });
 }
 
-/** widths are those of the fetched images in a part of the page. */
+/** widths returns the widths of the downloaded images in a part of the page. */
 const widths = (part) => part.locator('img[src^="blob:"]').evaluateAll((all) => all.map((image) => image.naturalWidth));
 
 const history = async (person, conversation_id) =>
@@ -147,7 +147,7 @@ browserTest(
       ),
       'gone',
     );
-    bob.errors = bob.errors.filter((e) => !e.includes('ERR_FILE_NOT_FOUND')); // That was the last line.
+    bob.errors = bob.errors.filter((e) => !e.includes('ERR_FILE_NOT_FOUND')); // The check above caused this error.
 
     await bob.page.evaluate((to) => {
       location.hash = to;
@@ -327,7 +327,7 @@ browserTest(
     await ann.opens('Bob');
     await bob.opens('Ann');
     await ann.installWorker();
-    const path = join(shared.server.dir, sample.name); // Playwright is slow with so many bytes.
+    const path = join(shared.server.dir, sample.name); // Playwright is slow with large buffers, so pass a file.
     await writeFile(path, sample.buffer);
     await attaches(ann, path);
     const breaks = async () => {
@@ -381,7 +381,8 @@ browserTest(
         .evaluate((v) => v.currentTime > 0),
     );
     const { buffer } = await saved(bob, () => button(sheet(bob), 'Download').click());
-    assert.ok(sample.buffer.subarray(200).equals(buffer.subarray(200))); // The header has lost its metadata.
+    // The server has removed the header's metadata.
+    assert.ok(sample.buffer.subarray(200).equals(buffer.subarray(200)));
   },
 );
 
@@ -478,7 +479,7 @@ browserTest('files: an image that opens once does so once, and its sender does n
   await button(sheet(ann), 'Remove dawn.jpg').click();
   await sends(ann);
 
-  await bob.context.route('**/v1/files/**', () => {}); // The line is slow, and he gives up.
+  await bob.context.route('**/v1/files/**', () => {}); // The download stalls, and Bob gives up.
   await button(bob.log, /^Open view-once photo/).click();
   await sheet(bob).getByText('Loading…').waitFor();
   await bob.page.keyboard.press('Escape');
@@ -533,7 +534,7 @@ browserTest(
       location.hash = to;
     }, `#/c/${conversation_id}/files`);
     await bob.page.getByRole('region', { name: /Eve|Files/ }).waitFor();
-    await bob.page.waitForTimeout(500); // Nothing tells that something is not going to be loaded.
+    await bob.page.waitForTimeout(500); // No event signals that an image will not load, so wait.
     assert.deepEqual(loaded, []);
     await bob.opens('Eve');
     await bob.writes('hello');
@@ -577,7 +578,7 @@ browserTest(
     await until(0, () => button(bob.page, /^Accept/).count());
     await goes('#/');
     await bob.chats.waitFor();
-    await goes(`#/people/${zed.id}`); // His face is drawn anew, when his request is over.
+    await goes(`#/people/${zed.id}`); // Renders Zed's avatar again, after he has withdrawn his request.
     await button(bob.page, 'Block').waitFor();
 
     const { conversation_id } = await eve.call('Directs.Open', { user_id: bob.id });
@@ -594,7 +595,7 @@ browserTest(
       .waitFor({ state: 'attached' });
     await bob.page.keyboard.press('Escape');
 
-    await goes(`#/people/${ann.id}`); // Hers is fetched later than the others would have been.
+    await goes(`#/people/${ann.id}`); // Any request for the other photos would precede the request for Ann's.
     await until(true, () => loaded.has('Ann'));
     assert.deepEqual([...loaded], ['Ann']);
   },
@@ -626,7 +627,7 @@ browserTest(
       .last()
       .click();
     await button(bob.page, 'Decline Zed').waitFor();
-    await bob.page.waitForTimeout(1000); // Nothing tells that something is not going to be loaded.
+    await bob.page.waitForTimeout(1000); // No event signals that an image will not load, so wait.
     assert.ok(!loaded);
     await button(bob.page, 'Approve Zed').click();
     await zed.isIn(conversation_id);

@@ -98,7 +98,8 @@ for (const [engine, profile] of runs)
     } catch (error) {
       for (const person of people) {
         const image = join(tmpdir(), `kith-web-${engine}-${profile}-${person.name}.png`);
-        const screenshot = person.window.screenshot(image).catch(() => {}); // The text below is left.
+        // Without a screenshot, the page's text is still reported.
+        const screenshot = person.window.screenshot(image).catch(() => {});
         await Promise.race([screenshot, setTimeout(screenshotTimeout)]);
         t.diagnostic(`${person.name} sees (${image}):\n${await person.text()}\n${person.proxy.errors.join('\n')}`);
       }

@@ -1,5 +1,5 @@
-// The people of the tests, what they do in their browsers, and what they see there. Things
-// are found as a screen reader finds them: by role and name.
+// Test users, with their actions and assertions in a browser. Elements are located by role and name, as with a screen
+// reader.
 
 import { spawnSync } from 'node:child_process';
 import assert from 'node:assert/strict';
@@ -7,10 +7,13 @@ import { chromium } from 'playwright-core';
 import { NetworkProxy } from './proxy.mjs';
 import { Server } from './server.mjs';
 
-/** defaultTimeout is how long a person waits for what should happen, in ms. Only a failing test waits that long. */
+/** defaultTimeout limits each wait, in ms. Only a failing test waits that long. */
 const defaultTimeout = 40_000;
 
-/** Each window of Chromium would load pages for its own address bar. The others are in Playwright's list, which this one replaces. */
+/**
+ * The Omnibox features load extra pages in every window. The rest repeat Playwright's default list, which this list
+ * replaces.
+ */
 const disabledFeatures = [
   'WebUIOmniboxPopup',
   'WebUIOmniboxAimPopup',
@@ -56,7 +59,7 @@ export function launch(executablePath, flags = [], env = process.env) {
 const needsFullBrowser = ({ permissions } = {}) =>
   permissions?.length === 0 || permissions?.some((p) => p === 'notifications' || p === 'microphone');
 
-/** What all tests share: one browser and one server. Each test has people of its own. */
+/** All tests share one browser and one server. Each test has its own users. */
 export const shared = {
   /** With preferShell, start uses Chromium's headless shell if it is installed: it needs about a fifth less CPU time. */
   async start({ preferShell = false } = {}) {
@@ -73,7 +76,10 @@ export const shared = {
   fullBrowser(...flags) {
     return (this.full ??= launch(which('chromium'), flags));
   },
-  /** context opens a browser with nothing in it. Its worker waits for installWorker, unless the settings speak of it. */
+  /**
+   * context opens an empty browser profile. Unless `settings.serviceWorkers` is set, the service worker waits for
+   * installWorker.
+   */
   async context(settings) {
     const browser = needsFullBrowser(settings) ? await this.fullBrowser() : this.browser;
     const context = await browser.newContext({
@@ -95,17 +101,17 @@ export const shared = {
 let fixtures = 0;
 let groups = 0;
 
-/** Fixture has the people of one test. */
+/** Fixture holds the users of one test. */
 export class Fixture {
   number = ++fixtures;
   people = [];
 
-  /** person signs somebody in, in a browser of their own. settings are those of Playwright's newContext. */
+  /** person signs a new user in, in their own browser. `settings` is passed to Playwright's newContext. */
   async person(name, settings) {
     return this.#browsing(await this.apiUser(name), settings);
   }
 
-  /** visitor is like person for ann, bob or cat of a town, which is the test's own server. */
+  /** visitor is like person, for the demo users ann, bob and cat. The test's server must come from Server.town. */
   visitor(name, settings) {
     const person = new Person(name, name.toLowerCase(), this.server);
     this.people.push(person);
@@ -131,7 +137,7 @@ export class Fixture {
     return person;
   }
 
-  /** apiUser is somebody without a browser: they act through the API alone. */
+  /** apiUser creates a user without a browser, for API calls only. */
   async apiUser(name) {
     const person = new Person(name, `${name.toLowerCase()}-${this.number}`, this.server);
     this.people.push(person);
@@ -144,16 +150,17 @@ export class Fixture {
     return new Person('', `passer-${this.number}-${i}`);
   }
 
-  /** direct lets two people know each other. */
+  /** direct opens an accepted direct chat between two users, and returns its ID. */
   async direct(one, other) {
     await other.call('Directs.Open', { user_id: one.id });
     const { conversation_id } = await one.call('Directs.Open', { user_id: other.id }); // This accepts the request.
-    // The conversation tells each of them a moment after its reply, and only then do their rules know each other.
+    // The conversation notifies both users shortly after its reply. Only then do their privacy rules take the chat
+    // into account.
     for (const p of [one, other]) await p.isIn(conversation_id);
     return conversation_id;
   }
 
-  /** chat is how many tests begin: Ann has her chat with Bob open. He has no browser. */
+  /** chat creates Ann and Bob, and opens their chat in Ann's browser. Bob has no browser. */
   async chat() {
     const [ann, bob] = [await this.person('Ann'), await this.apiUser('Bob')];
     const talk = await this.direct(ann, bob);
@@ -183,7 +190,7 @@ export class Fixture {
     return conversation_id;
   }
 
-  /** screenshot keeps what somebody sees in the folder SCREENSHOTS, if there is one: light, dark, and on a phone. */
+  /** screenshot saves a user's screen in light, dark and phone variants, if SCREENSHOTS names a folder. */
   async screenshot({ page }, name) {
     if (!process.env.SCREENSHOTS) return;
     const size = page.viewportSize();
@@ -198,7 +205,7 @@ export class Fixture {
     }
   }
 
-  /** end closes all browsers. It fails if a page has had errors, or has asked anybody but its server. */
+  /** end closes all browsers. It fails if a page logged an error or sent a request to a third party. */
   async end() {
     try {
       await this.#close();
@@ -211,7 +218,7 @@ export class Fixture {
 
   async #close() {
     for (const p of this.people.filter((p) => p.context)) {
-      // Browsers log each failed connection. A page whose network was cut can do nothing about it.
+      // Browsers log each failed connection. Ignore these errors if the test cut the network.
       const errors = p.errors.filter(
         (e) =>
           (!p.link.wasDown || !/net::ERR_|closed before receiving a handshake/.test(e)) &&
@@ -228,10 +235,10 @@ export class Fixture {
 }
 
 class Person {
-  requests = new Set(); // Origins of the addresses that their pages have asked.
+  requests = new Set(); // The origins that this user's pages have requested.
   device = 'browser';
   errors = [];
-  refusals = []; // The statuses of HTTP that the test has them meet. Browsers log each.
+  refusals = []; // The HTTP error statuses that the test expects. Browsers log each as an error.
 
   constructor(name, id, server = shared.server) {
     Object.assign(this, { name, id, server, token: server.token(id, 'another') });
@@ -246,17 +253,20 @@ class Person {
     return (await this.call('Messages.Send', { conversation_id, content: { text: { text } }, ...more })).seq;
   }
 
-  /** dialog returns a conversation from the first page of their list, as the server has it. */
+  /** dialog fetches a conversation from the first page of the user's chat list. */
   async dialog(conversation_id) {
     return (await this.call('Dialogs.List')).dialogs?.find((d) => d.conversation_id === conversation_id);
   }
 
-  /** isIn waits until a conversation has told them that they are in it. It does that a moment after its reply. */
+  /** isIn waits until a conversation is in the user's chat list, which the server updates shortly after its reply. */
   async isIn(conversation_id) {
     await until(true, async () => Boolean(await this.dialog(conversation_id)));
   }
 
-  /** hasSide waits until a direct conversation has heard of their block ('CLOSED') or of its end (undefined). Their screen says so earlier. */
+  /**
+   * hasSide waits until a direct conversation has applied the user's block ('CLOSED') or unblock (undefined). The
+   * screen updates earlier.
+   */
   async hasSide(conversation_id, side) {
     await until(side, async () => (await this.dialog(conversation_id)).side);
   }
@@ -272,12 +282,12 @@ class Person {
     await this.page.getByRole('navigation', { name: 'Kith' }).waitFor();
   }
 
-  /** closesPage closes the page, without a word to the server. */
+  /** closesPage closes the page without notifying the server. */
   async closesPage() {
     await this.page.close();
   }
 
-  /** storedData is all that their browser has stored, as text. */
+  /** storedData returns the contents of the browser's storage, as text. */
   storedData() {
     return this.page.evaluate(stored);
   }
@@ -315,7 +325,7 @@ class Person {
     await this.log.getByText(text, { exact: true }).waitFor({ state: 'detached' });
   }
 
-  /** chooses does something with a message, by its menu. */
+  /** chooses selects an action from a message's context menu. */
   async chooses(action, text) {
     await this.log.getByText(text, { exact: true }).first().click({ button: 'right' });
     await this.page.getByRole('menuitem', { name: action }).click();
@@ -341,12 +351,12 @@ class Person {
     await this.page.getByRole('button', { name: `React with ${emoji}` }).click();
   }
 
-  /** begins writes something and does not send it. */
+  /** begins types a draft without sending it. */
   async begins(text) {
     await this.field.pressSequentially(text);
   }
 
-  /** installWorker lets the worker fetch all files, and waits until the page needs no network to open again. */
+  /** installWorker installs the service worker, and waits until the page can start offline. */
   async installWorker() {
     await this.page.evaluate(async () => {
       dispatchEvent(new Event('install-worker'));
@@ -356,20 +366,20 @@ class Person {
     });
   }
 
-  /** goesOffline cuts the network, and waits until the page knows it. */
+  /** goesOffline cuts the network, and waits for the offline banner. */
   async goesOffline() {
     await this.installWorker();
     this.link.cut();
     await this.page.getByText('You’re offline.').waitFor();
   }
 
-  /** reads returns everything in the log that looks like this, in order. */
+  /** reads returns all matches of a pattern in the message list, in order. */
   async reads(pattern) {
     return (await this.log.innerText()).match(pattern) ?? [];
   }
 }
 
-/** until waits until look returns what is wanted. */
+/** until polls `look` until its result deeply equals `want`. */
 export async function until(want, look) {
   const end = Date.now() + defaultTimeout;
   for (;;) {
@@ -383,7 +393,10 @@ export async function until(want, look) {
   }
 }
 
-/** holdWorker runs in a page. The worker begins by fetching the whole app, which most tests do not need. */
+/**
+ * holdWorker runs in a page. It delays the service worker, because most tests do not need it to download the whole
+ * app.
+ */
 function holdWorker() {
   const { serviceWorker } = navigator;
   if (!serviceWorker || serviceWorker.controller) return;

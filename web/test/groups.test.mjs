@@ -1,4 +1,4 @@
-// Groups: who is in them, and who is not any more.
+// Tests groups and their membership.
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
@@ -25,8 +25,8 @@ browserTest('who is removed from a group that is open is told so, and sees nothi
 });
 
 browserTest('a group passes 500 members and falls below 400: nobody misses anything', async (fixture) => {
-  const ann = await fixture.person('Ann'); // She has it open all the time,
-  const bob = await fixture.person('Bob'); // he another chat.
+  const ann = await fixture.person('Ann'); // Ann keeps the group open.
+  const bob = await fixture.person('Bob'); // Bob has another chat open.
   const group = await fixture.group('The town', ann, bob);
   await fixture.direct(ann, bob);
   await ann.opens('The town');
@@ -190,7 +190,8 @@ browserTest('who may do what in a group is on the screen only for those who may'
   await until(4, () => ann.page.getByRole('button', { name: forAdmins }).count());
   assert.equal(await bob.page.getByRole('button', { name: forAdmins }).count(), 0);
   await ann.call('Groups.SetRole', { conversation_id: group, request_id: 'admin', user_id: bob.id, role: 'ADMIN' });
-  await until(3, () => bob.page.getByRole('button', { name: forAdmins }).count()); // Nothing is above the owner.
+  // An admin gets no options for the owner.
+  await until(3, () => bob.page.getByRole('button', { name: forAdmins }).count());
 });
 
 browserTest('a search for a username finds nobody else', async (fixture) => {

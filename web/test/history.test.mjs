@@ -1,4 +1,4 @@
-// A long history: nothing moves under a finger, and the page stays small.
+// Tests long histories: the scroll position stays stable, and the page renders a limited number of messages.
 
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -19,8 +19,8 @@ browserTest('scrolling up 5,000 messages while others write: the text in view do
     );
   }
   await bob.says(talk, 'Do you remember?', { reply: { seq: first } });
-  await ann.row('Do you remember?').waitFor(); // A flood has a test of its own.
-  await ann.opens('Bob'); // It opens where she stopped reading.
+  await ann.row('Do you remember?').waitFor(); // Another test covers opening a chat during a flood of messages.
+  await ann.opens('Bob'); // The chat opens where Ann stopped reading.
   await until(true, () => isInView(ann, 'The first message'));
   await goToNewest(ann);
   await ann.sees('Do you remember?');
@@ -56,7 +56,7 @@ browserTest(
     const { ann, bob, talk } = await fixture.chat();
     for (let i = 0; i < 40; i++) await bob.says(talk, `m-${i}`);
     await until(true, () => isInView(ann, 'm-39'));
-    // A composer that shrinks moves the scroll position, too. That is not the person.
+    // A shrinking composer also moves the scroll position. That must not count as scrolling by the user.
     await ann.page.evaluate(() => addEventListener('scroll', (event) => event.stopPropagation(), true));
     await ann.field.fill('1\n2\n3\n4\n5\n6');
     await bob.says(talk, 'Still at the end');
@@ -104,7 +104,7 @@ browserTest('who reads old messages and writes sees what they wrote', async (fix
   const bob = await fixture.apiUser('Bob');
   const talk = await fixture.direct(ann, bob);
   for (let i = 0; i < 80; i++) await bob.says(talk, `m-${i}`);
-  await ann.opens('Bob'); // It opens where she stopped reading: at the first message.
+  await ann.opens('Bob'); // The chat opens at the first unread message.
   await until(true, () => isInView(ann, 'm-1'));
   await ann.writes('All of this is news to me');
   await until(true, () => isInView(ann, 'All of this is news to me'));
@@ -135,7 +135,7 @@ for (const [count, where] of [
 
 const goToNewest = (person) => person.page.getByRole('button', { name: /new message|Go to latest message/ }).click();
 
-/** isInView says whether a text is on the screen, and not only in the page. */
+/** isInView reports whether a text is inside the viewport. */
 async function isInView(person, text) {
   const box = await person.log
     .getByText(text, { exact: true })
@@ -146,8 +146,8 @@ async function isInView(person, text) {
 }
 
 /**
- * scrollUp runs in the page. In each frame it scrolls by less than a screen, and looks
- * whether the text at the top has moved by as much. It ends when the page has a text.
+ * scrollUp runs in the page. In each frame, it scrolls by less than a screen, and checks that the top message moved by
+ * the same distance. It stops when the page contains the text `until`.
  */
 async function scrollUp(log, { step, until }) {
   const frame = () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
@@ -157,7 +157,7 @@ async function scrollUp(log, { step, until }) {
     n = 0;
   for (; !log.textContent.includes(until); n++) {
     const deadline = performance.now() + 40_000;
-    while (log.scrollTop <= step && performance.now() < deadline) await frame(); // Older messages are on their way.
+    while (log.scrollTop <= step && performance.now() < deadline) await frame(); // Wait for older messages to load.
     if (log.scrollTop <= step) throw new Error(`no more messages came after ${n} steps`);
     const text = [...log.querySelectorAll('[data-seq]')].find((el) => el.getBoundingClientRect().bottom > top + 40);
     const before = text.getBoundingClientRect().top;
@@ -170,7 +170,7 @@ async function scrollUp(log, { step, until }) {
   return { frames: n, jumps, largest };
 }
 
-/** inView returns the seqs of the first and the last message in sight, after scrolling by a part of the screen. */
+/** inView scrolls by a fraction of the screen, and returns the seqs of the first and last visible messages. */
 const inView = (person, by = 0) =>
   person.log.evaluate(async (log, by) => {
     log.scrollTop += by * log.clientHeight;
@@ -191,7 +191,7 @@ const focus = (person, on) =>
   }, on);
 const placeOf = async (person, seq) => (await person.log.locator(`[data-seq="${seq}"]`).boundingBox()).y;
 
-/** refuse runs in the page. Until it runs again, each request with some text in it gets `overloaded`. */
+/** refuse runs in the page. Until the next call, each request that contains `text` fails with `overloaded`. */
 function refuse(text) {
   const { send } = (globalThis.socket ??= { send: WebSocket.prototype.send });
   WebSocket.prototype.send = function (data) {
@@ -275,7 +275,7 @@ browserTest(
     await saysMany(bob, talk, 50);
     await fixture.group('Lunch', ann);
     await ann.row('Lunch').waitFor();
-    await pause(1500); // A read marker would have left by now.
+    await pause(1500); // Long enough for the page to send a read marker.
     await until(true, () => isInView(ann, 'Good morning'));
     assert.ok((await ann.dialog(talk)).state.unread > 200);
     await ann.page.goto('about:blank');
@@ -319,7 +319,7 @@ browserTest('a link past unread messages leaves them unread, and a button leads 
   }, `#/c/${talk}/${seq}`);
   await until(true, () => isInView(ann, 'The end'));
   for (const by of [-0.2, 0.2, -1]) await inView(ann, by);
-  await pause(1500); // A read marker would have left by now.
+  await pause(1500); // Long enough for the page to send a read marker.
   assert.equal((await ann.dialog(talk)).state.unread, 80);
   await ann.page.getByRole('button', { name: 'Go to latest message' }).waitFor();
   await fixture.screenshot(ann, 'past-unread');
@@ -347,9 +347,9 @@ browserTest(
     ann.link.restore();
     await ann.page.evaluate(() => {
       for (const event of ['offline', 'online']) dispatchEvent(new Event(event));
-    }); // It connects at once.
+    }); // These events make the client reconnect immediately.
     await ann.page.getByText('You’re offline.').waitFor({ state: 'detached' });
-    await pause(1500); // A read marker would have left by now.
+    await pause(1500); // Long enough for the page to send a read marker.
     await ann.page.getByRole('button', { name: '302 new messages' }).click();
     await until(true, () => isInView(ann, 'Good morning'));
     assert.ok((await ann.dialog(talk)).state.unread > 270);
@@ -369,7 +369,7 @@ browserTest('unread messages that cannot be fetched stay unread, and come with t
   ann.link.cut();
   await ann.opens('Bob');
   await ann.sees('The end');
-  await pause(7000); // Its request has failed by then.
+  await pause(7000); // Long enough for the page's request to fail.
   ann.link.restore();
   await until(true, () => isInView(ann, 'Good morning'));
   assert.ok((await ann.dialog(talk)).state.unread > 270);
@@ -442,7 +442,7 @@ browserTest(
     await ann.log.getByText('60 new messages').waitFor();
     await ann.call('Receipts.MarkRead', { conversation_id: talk, seq });
     await ann.log.getByText('20 new messages').waitFor();
-    await pause(1500); // A read marker would have left by now.
+    await pause(1500); // Long enough for the page to send a read marker.
     assert.equal((await ann.dialog(talk)).state.unread, 20);
   },
 );
@@ -458,7 +458,7 @@ browserTest(
     await bob.says(talk, 'for good');
     await saysMany(bob, talk, 400);
     await ann.says(talk, 'The end');
-    const other = await fixture.person('Ann'); // It has only the newest messages.
+    const other = await fixture.person('Ann'); // This second browser has only the newest messages.
     await other.page.evaluate((to) => {
       location.hash = to;
     }, `#/c/${talk}/${seq}`);
@@ -527,7 +527,7 @@ browserTest(
     ann.link.restore();
     await until('cut', () => ann.link.state);
     await ann.page.getByText('You’re offline.').waitFor();
-    await pause(6000); // Its request has failed by then.
+    await pause(6000); // Long enough for the page's request to fail.
     assert.equal(await placeOf(ann, seq - 1), before);
     ann.link.restore();
     await ann.seesNoMore('A mistake');
@@ -609,7 +609,7 @@ browserTest('when the unread messages on the screen expire, the later ones stay 
   await other.page.clock.setSystemTime(Date.now());
   other.link.restore();
   await other.page.getByText('You’re offline.').waitFor({ state: 'detached' });
-  await pause(3000); // A read marker would have left by now.
+  await pause(3000); // Long enough for the page to send a read marker.
   assert.ok((await ann.dialog(talk)).state.unread > 270);
 });
 
@@ -639,7 +639,7 @@ browserTest('while a busy server refuses the sync, what was missed stays unread'
   await ann.page.goto(address);
   await ann.sees('Good night');
   await awaitRefusal(ann);
-  await pause(2000); // A read marker would have left by now.
+  await pause(2000); // Long enough for the page to send a read marker.
   await ann.page.evaluate(refuse);
   await until(true, () => isInView(ann, 'Good morning'));
   assert.ok((await ann.dialog(talk)).state.unread > 120);
@@ -663,7 +663,7 @@ browserTest(
 
     await ann.page.evaluate(refuse, '"around"');
     await saysMany(bob, talk, 100);
-    await fixture.group('Lunch', ann); // Its sync leaves only the newest messages.
+    await fixture.group('Lunch', ann); // Triggers a sync, which keeps only the newest messages.
     await ann.row('Lunch').waitFor();
     await bob.call('Messages.Revoke', { conversation_id: talk, seq });
     await ann.seesNoMore('A mistake');
@@ -739,7 +739,7 @@ browserTest(
     await bob.says(talk, 'Good morning');
     const newest = Math.max(...(await saysMany(bob, talk, 39)));
     await ann.log.locator(`[data-seq="${newest}"]`).waitFor();
-    await pause(1500); // A read marker would have left by now.
+    await pause(1500); // Long enough for the page to send a read marker.
     assert.equal(await unread(), 40);
     await ann.page.keyboard.press('Escape');
     await until(true, () => isInView(ann, 'Good morning'));
@@ -752,7 +752,7 @@ browserTest(
     await until(true, () => isInView(ann, 'The end'));
     const sight = await inView(ann, -2);
     await focus(ann, true);
-    await pause(1500); // A read marker would have left by now.
+    await pause(1500); // Long enough for the page to send a read marker.
     assert.deepEqual([await inView(ann), await unread()], [sight, 100]);
   },
 );
@@ -779,7 +779,7 @@ browserTest(
     await ann.sees('The end');
     await ann.page.getByRole('dialog').getByRole('link', { name: 'First pin' }).click();
     await until(true, () => isInView(ann, 'First pin'));
-    await pause(1500); // A read marker would have left by now.
+    await pause(1500); // Long enough for the page to send a read marker.
     assert.equal((await ann.dialog(club)).state.unread, 40);
     await goToNewest(ann);
     await until(true, () => isInView(ann, 'Good morning'));

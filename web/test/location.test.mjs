@@ -1,4 +1,4 @@
-// Locations in a chat: one point as a message, and a live location, of which nothing stays.
+// Tests locations in a chat: a single point as a message, and live locations, which leave no history.
 
 import assert from 'node:assert/strict';
 import { axe, accessibilityViolations } from './accessibility.test.mjs';
@@ -8,7 +8,7 @@ import { until } from './fixture.mjs';
 const home = { latitude: 48.861234, longitude: 2.336789, accuracy: 20 };
 const north = (metres) => ({ ...home, latitude: home.latitude + metres / 111_195 });
 
-/** counting runs in a page, and counts how often it asks where it is. */
+/** counting runs in a page, and counts its geolocation requests. */
 function counting() {
   const ask = navigator.geolocation.getCurrentPosition.bind(navigator.geolocation);
   globalThis.fixes = 0;
@@ -91,8 +91,9 @@ browserTest('two share their live locations, are told when they are near, and no
   await all.getByText('Ann · 2 km').waitFor();
   await all.getByRole('combobox').selectOption('500 m');
   for (const p of [ann, bob]) assert.deepEqual(await p.page.evaluate(accessibilityViolations), []);
-  await ann.page.reload(); // It goes on.
-  await until(500, async () => (await bob.call('Live.List', { conversation_id: talk })).live[1].near_m); // From now on each point is stored, and compared.
+  await ann.page.reload(); // Sharing continues after a reload.
+  // From now on, the server stores each point and checks the distance.
+  await until(500, async () => (await bob.call('Live.List', { conversation_id: talk })).live[1].near_m);
   await ann.context.setGeolocation(north(1700));
   await all.getByText('Ann · 300 m').waitFor(slowly);
   await all.getByText('Ann is nearby: 300 m').waitFor(slowly);
@@ -102,7 +103,7 @@ browserTest('two share their live locations, are told when they are near, and no
   await ann.strip.getByText('Someone is nearby: 300 m').waitFor();
   assert.doesNotMatch(await ann.strip.innerHTML(), /Bob|href="#\/c/, 'the strip gives a hidden chat away');
 
-  // Other screens bring stylesheets of their own, which must leave the strip alone.
+  // The stylesheets of other screens must not affect the live location strip.
   const { assets } = await ann.page.evaluate(async () => (await fetch('/files.json')).json());
   for (const url of assets.filter((path) => path.endsWith('.css'))) await ann.page.addStyleTag({ url });
   assert.ok(
@@ -161,7 +162,7 @@ browserTest(
     await bob.page.clock.setSystemTime(Date.now());
     await bob.page.keyboard.press('Escape');
 
-    await ann.page.waitForTimeout(1200); // The page has looked twice whether a point is wanted.
+    await ann.page.waitForTimeout(1200); // Long enough for the page to check twice whether to send a point.
     await ann.strip.getByRole('button', { name: 'Stop' }).click();
     await bob.sees('Ended');
     assert.equal(await ann.fixes(), 0);
@@ -205,8 +206,9 @@ browserTest(
   async (fixture) => {
     const { ann, bob, talk } = await two(fixture);
     await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
-    await ann.locates('Close'); // The screen is loaded.
-    await ann.call('Live.Move', { conversation_id: talk }).catch(() => {}); // It is refused, and uses up the pace.
+    await ann.locates('Close'); // Preloads the location sheet.
+    // The call fails, but uses up the rate limit.
+    await ann.call('Live.Move', { conversation_id: talk }).catch(() => {});
     await ann.locates('Share my live location');
     await bob.log.getByRole('img', { name: /^Map.*Ann/ }).waitFor(slowly);
   },

@@ -29,9 +29,9 @@ async function chooses(person, menu, action) {
 const tribeOf = (fixture, owner, ...members) =>
   fixture.tribe({ name: `Swimmers of ${owner.id}`, visibility: 'PUBLIC' }, owner, ...members);
 
-/** looked fails if a screen has a barrier or is too wide, and keeps its images. */
+/** looked checks a screen's accessibility and width, and takes screenshots. */
 async function looked(fixture, person, name) {
-  await person.page.emulateMedia({ reducedMotion: 'reduce' }); // Colours are read when they have changed.
+  await person.page.emulateMedia({ reducedMotion: 'reduce' }); // Without transitions, axe measures the final colors.
   if (!(await person.page.evaluate(() => 'axe' in globalThis))) await person.page.evaluate(await readFile(axe, 'utf8'));
   assert.deepEqual(await person.page.evaluate(accessibilityViolations), [], name);
   assert.deepEqual(
@@ -81,7 +81,8 @@ browserTest(
     const [{ seq }] = (await dan.call('Meetups.List', { conversation_id })).meetups;
 
     const next = card(bob, 'Next event');
-    await card(bob, 'Dawn swim').getByRole('checkbox', { name: 'Hide my name' }).check(); // It holds on the other card, too.
+    // The choice also applies to the other card.
+    await card(bob, 'Dawn swim').getByRole('checkbox', { name: 'Hide my name' }).check();
     await button(next, 'Going').dblclick();
     await next.getByText('Sha Ha slipway').waitFor();
     assert.equal((await dan.call('Meetups.Attendees', { conversation_id, seq })).people, undefined);
@@ -179,7 +180,7 @@ browserTest(
     await goes(bob, '#/t/activity');
     await bob.page.getByRole('link', { name: /Event canceled.*Sauna/ }).waitFor();
     await looked(fixture, bob, 'activity');
-    await goes(bob, `#/t/${conversation_id}/${seq}`); // As a push does.
+    await goes(bob, `#/t/${conversation_id}/${seq}`); // A push notification opens this URL.
     await his.getByText('date 2 of 3').waitFor();
     await his.getByText('Canceled').waitFor();
     assert.equal(await button(his, 'Going').count(), 0);

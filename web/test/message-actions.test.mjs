@@ -1,4 +1,4 @@
-// What people do with messages besides writing and reading them.
+// Tests actions on messages, other than sending and reading.
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
@@ -33,7 +33,8 @@ browserTest('who is mentioned learns it, and what was to be sent later can be se
   await ann.begins('Come, @bo');
   await ann.page.getByRole('option', { name: 'Bob' }).waitFor();
   await ann.field.press('Enter');
-  await ann.page.getByRole('listbox').waitFor({ state: 'detached' }); // Or the next Enter would choose again.
+  // Otherwise the next Enter would select a suggestion again.
+  await ann.page.getByRole('listbox').waitFor({ state: 'detached' });
   await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
   await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
   await ann.page.getByRole('button', { name: '1 scheduled' }).click();
@@ -48,7 +49,7 @@ browserTest('a message is scheduled by the server’s clock if the device’s is
     const { now } = await ann.call('Messages.Limits', {});
     await ann.page.clock.setSystemTime(now + hours * 3_600_000);
     await ann.page.reload();
-    await ann.writes(`connected ${i}`); // The reply follows the one with the server's time.
+    await ann.writes(`connected ${i}`); // The page learns the server's time before this message is acknowledged.
     await until(`connected ${i}`, async () => (await ann.dialog(talk)).state.last?.body.content.text.text);
     await ann.begins('later');
     await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
@@ -102,7 +103,7 @@ browserTest('a reaction does not vanish for a moment when the server acknowledge
   await bob.says(talk, 'Tea?');
   await ann.opens('Bob');
   await ann.sees('Tea?');
-  await ann.writes('One moment'); // When it has arrived, the page has all that it has asked for before.
+  await ann.writes('One moment'); // Once this message arrives, the page's earlier requests have completed.
   const arrives = (text) =>
     until(true, async () =>
       JSON.stringify(await bob.call('Messages.History', { conversation_id: talk })).includes(text),
@@ -114,7 +115,7 @@ browserTest('a reaction does not vanish for a moment when the server acknowledge
     }).observe(log, { childList: true, subtree: true });
   });
   await ann.reacts('❤️', 'Tea?');
-  await ann.writes('Yes, please'); // It is sent when the reaction is acknowledged.
+  await ann.writes('Yes, please'); // The outbox sends this after the reaction is acknowledged.
   await arrives('Yes, please');
   assert.equal(await ann.page.evaluate(() => window.vanished), false);
 });

@@ -1,4 +1,4 @@
-// People write to each other, with and without a network.
+// Tests sending and receiving messages, online and offline.
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
@@ -24,7 +24,7 @@ browserTest('two people write at once, one is cut off: both read the same, once,
   await both;
   bob.link.restore();
   await bob.sees('a-12');
-  bob.link.silence(); // What he writes may arrive, but he does not learn that.
+  bob.link.silence(); // Bob's messages may reach the server, but he gets no acknowledgment.
   await ann.writes('a-13');
   await bob.writes('b-13');
   bob.link.cut();
@@ -62,7 +62,7 @@ browserTest('what was written without a network is sent once, also by a page tha
 
   await ann.opens('Bob');
   ann.link.silence();
-  await ann.writes('a-2'); // It arrives, but Ann's page does not learn that.
+  await ann.writes('a-2'); // The message arrives, but Ann's page gets no acknowledgment.
   await bob.sees('a-2');
   await ann.closesPage();
   ann.link.cut();
@@ -105,7 +105,8 @@ browserTest(
     await bob.reacts('❤️', 'at seven');
     await ann.log.getByRole('button', { name: '❤️, 1' }).waitFor();
     await Promise.all([
-      ann.field.pressSequentially('or at half past seven', { delay: 300 }), // The server tells it once in a few seconds.
+      // The server sends a typing signal only every few seconds.
+      ann.field.pressSequentially('or at half past seven', { delay: 300 }),
       bob.page.getByRole('status').getByText('Ann is typing').waitFor(),
     ]);
     await ann.revokes('at seven');
@@ -158,7 +159,7 @@ for (const [what, word, fail] of [
 
 browserTest('a slow sync shows a banner, and outlasts the five-second timeout of the SDK', async (fixture) => {
   const { ann, bob, talk } = await fixture.chat();
-  await ann.page.reload(); // The device keeps the chat from now on.
+  await ann.page.reload(); // After the reload, the chat is in the device's cache.
   await ann.field.waitFor();
   await ann.closesPage();
   await bob.says(talk, 'hello');
@@ -188,7 +189,7 @@ browserTest('what was read elsewhere while the network was gone is read here, to
 
 browserTest('a message that overtakes a page of a sync stays', async (fixture) => {
   const { ann, bob, talk } = await fixture.chat();
-  await ann.page.reload(); // The device keeps the chat from now on.
+  await ann.page.reload(); // After the reload, the chat is in the device's cache.
   await ann.field.waitFor();
   await ann.closesPage();
   await bob.says(talk, 'the early one');

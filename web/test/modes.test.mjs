@@ -5,7 +5,7 @@ import { Server } from './server.mjs';
 import { browserTest } from './browser-test.mjs';
 import { shared, until } from './fixture.mjs';
 
-/** about opens the page about a chat. */
+/** about opens a chat's details. */
 async function about(person, chat) {
   await person.opens(chat);
   await person.page.getByRole('region', { name: chat }).getByRole('link', { name: chat }).click();
@@ -83,7 +83,7 @@ browserTest('a chat says that its messages delete themselves', async (fixture) =
 browserTest('a timer that was set behind a block is shown after the unblock', async (fixture) => {
   const { ann, bob, talk } = await fixture.chat();
   await ann.context.routeWebSocket(/websocket/, (socket) => {
-    // The page is quicker than the unblock.
+    // Delay the unblock request, so that the page's other requests overtake it.
     const server = socket.connectToServer();
     socket.onMessage((sent) => setTimeout(() => server.send(sent), sent.includes('Privacy.Unblock') ? 1000 : 0));
   });
@@ -154,7 +154,7 @@ browserTest('in high contrast a switch shows whether it is on', async (fixture) 
   await about(ann, 'Bob');
   const control = ann.page.getByRole('switch', { name: 'Notifications' });
   const on = await control.screenshot();
-  await control.dispatchEvent('click'); // Without the pointer and the focus, which change the image, too.
+  await control.dispatchEvent('click'); // A real click would add hover and focus styles to the screenshot.
   await until(false, async () => on.equals(await control.screenshot()));
 });
 
@@ -169,7 +169,7 @@ browserTest('a menu offers only what the server allows', async (fixture) => {
   const about = (page, text) =>
     offered(page, () => page.getByRole('log').getByText(text, { exact: true }).click({ button: 'right' }));
 
-  const { ann, bob, talk } = await fixture.chat(); // Here either of them can revoke everything.
+  const { ann, bob, talk } = await fixture.chat(); // On this server, either user can delete any message for both.
   await bob.says(talk, 'his words');
   assert.deepEqual(await about(ann.page, 'his words'), ['Delete for everyone']);
 
@@ -234,7 +234,7 @@ browserTest(
     await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
     await until(true, async () => (await ann.storedData()).includes('86400'));
     await ann.context.routeWebSocket(/websocket/, (socket) => {
-      // The server never says it again.
+      // Make requests for the timer fail, so that the page must use its cache.
       const server = socket.connectToServer();
       socket.onMessage((sent) => server.send(sent.replace('Timers.AutoDelete', 'Timers.Nothing')));
     });
@@ -283,7 +283,7 @@ browserTest('when all messages on the screen are deleted, the older ones take th
   const seqs = [];
   for (let i = 0; i < 70; i++) seqs.push(await bob.says(talk, `filler ${i}`));
   await ann.sees('filler 69');
-  await ann.writes('the newest'); // Now the page holds only the last sixty.
+  await ann.writes('the newest'); // The page now holds only the last 60 messages.
   await until('the newest', async () => (await bob.dialog(talk)).state.last.body.content.text.text);
   await ann.call('Messages.Delete', { conversation_id: talk, seqs: [...seqs, seqs.at(-1) + 1] });
   await ann.seesNoMore('the newest');

@@ -1,4 +1,4 @@
-// People nearby: who shows themselves finds others by area, and their position stays in their browser.
+// Tests Nearby: visible users find each other by area, and exact positions never leave the browser.
 
 import assert from 'node:assert/strict';
 import { latLngToCell } from 'h3-js';
@@ -6,7 +6,7 @@ import { axe, accessibilityViolations } from './accessibility.test.mjs';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
-// All tests have one server, so each has a town of its own.
+// The tests share a server, so each uses a different city.
 const at = (latitude, longitude) => ({ latitude, longitude, accuracy: 20 });
 const paris = { louvre: at(48.861234, 2.336789), beside: at(48.861456, 2.336123), bastille: at(48.853123, 2.369456) };
 const berlin = { home: at(52.520123, 13.404954), work: at(52.507456, 13.376123), park: at(52.514567, 13.350123) };
@@ -19,7 +19,10 @@ const [madrid, rome, vienna, warsaw, lisbon] = [
 ];
 const cellOf = ({ latitude, longitude }) => latLngToCell(latitude, longitude, 8);
 
-/** passing runs in a page, and lets minutes pass there. Playwright's clock would also end the connection, which renews everything. */
+/**
+ * passing runs in a page, and lets a test advance its clock. Playwright's clock would also drop the connection, which
+ * reloads all state.
+ */
 function passing() {
   const { setInterval: begin, clearInterval: end } = globalThis;
   const { now } = Date;
@@ -40,7 +43,7 @@ function passing() {
   };
 }
 
-/** visitor has the screen open, and is hidden. Everything that their page sends is written down. */
+/** visitor returns a hidden user with the Nearby screen open. It records everything that the page sends. */
 async function visitor(fixture, name, geolocation, settings) {
   const p = await fixture.person(name, {
     geolocation,
@@ -75,7 +78,7 @@ async function visitor(fixture, name, geolocation, settings) {
 
 const agrees = (person) => person.call('Consents.Give', { purpose: 'nearby', version: 1 });
 
-/** stands shows somebody by a device that has no browser. */
+/** stands makes a user visible at a place, through the API. */
 async function stands(person, place) {
   await agrees(person);
   await person.call('Nearby.Show', { cell: cellOf(place) });
@@ -84,7 +87,9 @@ async function stands(person, place) {
 
 const isShown = async (person) => Boolean((await person.call('Nearby.State')).area);
 
-/** lists waits until a list has these names. A district hears of somebody a moment after they are shown. */
+/**
+ * lists waits until the nearby list has these names. A district lists a user shortly after the user becomes visible.
+ */
 const lists = (p, km, names) =>
   until(names, async () => {
     await p.passes(0);
@@ -119,7 +124,7 @@ browserTest(
     await lists(ann, 2, []);
     assert.equal(await bob.remembered(), undefined);
 
-    await cat.call('Consents.Withdraw', { purpose: 'nearby' }); // On another device, while they look at the list.
+    await cat.call('Consents.Withdraw', { purpose: 'nearby' }); // On another device, while Cat has the list open.
     await cat.finds('You’re hidden');
     assert.equal(await cat.within(5).count(), 0);
     assert.equal(await cat.remembered(), undefined);
@@ -148,7 +153,7 @@ browserTest(
       await ann.context.setGeolocation(to);
       await ann.passes(15);
       await until([true, cellOf(to)], async () => {
-        await ann.passes(0); // A page that was still busy with its last fix would only look again in a minute.
+        await ann.passes(0); // A page that was still handling the previous position would otherwise wait a minute.
         const { at, said } = await lastFix();
         return [at > before, said];
       });
@@ -187,7 +192,7 @@ browserTest(
     await marks(1);
     await ann.page.evaluate(() => {
       location.hash = '#/settings/storage';
-    }); // Neither this deletes it, nor that there is no consent yet.
+    }); // The private place must survive both clearing the cache and the lack of consent.
     await ann.presses('Clear');
     await Promise.all([
       ann.page.waitForEvent('load'),
@@ -208,7 +213,7 @@ browserTest(
     await ann.context.setGeolocation(neighbour);
     let passed = 0;
     await until(false, async () => {
-      // Not at each look, or the clock of the page would run days ahead while it waits.
+      // Advancing the clock on every poll would put the page days ahead.
       if (Date.now() - passed > 5000) {
         passed = Date.now();
         await ann.passes(15);
@@ -249,7 +254,7 @@ browserTest('nearby: a move is told although an old answer about being shown cam
   const [home, work] = [at(60.169857, 24.938379), at(60.205123, 24.962456)]; // In Helsinki.
   const ann = await visitor(fixture, 'Ann', home);
   let swapped = false;
-  // The page asks after the reply to Show, and again after the event. The second answer overtakes the first.
+  // The page sends one request after the reply to Show, and another after the event. Deliver the second reply first.
   await ann.context.routeWebSocket(/websocket/, (socket) => {
     const server = socket.connectToServer();
     const [asked, held] = [[], []];
@@ -455,7 +460,8 @@ browserTest(
     await until(0, () => bob.page.getByText(warning).count());
     const districts = () =>
       Promise.all(bob.asked('Places.Around').map((request) => cat.call('Places.Around', request)));
-    await until(false, async () => JSON.stringify(await districts()).includes('Chess in the park')); // They hear of it a moment later, and the page asks once.
+    // Wait for the districts to update, because the page queries them only once.
+    await until(false, async () => JSON.stringify(await districts()).includes('Chess in the park'));
     await bob.page.goto(`${bob.link.url}/#/nearby/places`);
     await until(['Ferry news: 9 km · 1 subscriber'], lines);
 
@@ -477,7 +483,7 @@ browserTest(
     });
     await until(2, () =>
       cat.call('Discovery.Find', { district: latLngToCell(60.39, 5.32, 5) }).then(({ found }) => found?.length, String),
-    ); // The page asks once.
+    ); // Wait for the directory to update, because the page queries it only once.
     await bob.presses('Change location');
     await bob.page.getByRole('textbox', { name: 'City or coordinates' }).fill('bergen');
     await bob.page.getByRole('button', { name: 'Bergen Norway' }).click();
@@ -547,7 +553,8 @@ for (const [view, [town, settings]] of Object.entries({
     const { page } = ann;
     await ann.context.addInitScript({ path: axe });
     await page.reload();
-    const show = page.getByRole('main').getByRole('button').first(); // By their place, for the words differ.
+    // Locate by position, because labels differ by language.
+    const show = page.getByRole('main').getByRole('button').first();
     await show.waitFor();
     const hidden = await page.evaluate(accessibilityViolations);
     await show.click();

@@ -21,7 +21,7 @@ function find({ selector, label }) {
   return found.contains(document.elementFromPoint(x + width / 2, y + height / 2)) ? found : null;
 }
 
-/** layoutFaults runs in the page. It returns what a user could not reach or read on a phone. */
+/** layoutFaults runs in the page. It reports elements that a user could not reach or read on a phone. */
 function layoutFaults() {
   const collapsed = [...document.querySelectorAll('dialog[open] .scroll')].filter(
     (box) => box.clientHeight < Math.min(box.scrollHeight, 100),

@@ -1,11 +1,11 @@
-// People's pages, and those who follow them.
+// Tests users' pages and their followers.
 
 import assert from 'node:assert/strict';
 import { sampleVideo } from './samples.mjs';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
-/** goes leads somebody to another screen. */
+/** goes navigates a user's page to a route. */
 const goes = (person, to) =>
   person.page.evaluate((to) => {
     location.hash = to;

@@ -1,4 +1,4 @@
-// People and each other: who may see and reach whom.
+// Tests relationships between users, and their privacy rules.
 
 import assert from 'node:assert/strict';
 import { sampleImage } from './samples.mjs';
@@ -7,10 +7,10 @@ import { browserTest } from './browser-test.mjs';
 import { shared, until, Fixture } from './fixture.mjs';
 import { approve, decide, openCase } from './staff-actions.mjs';
 
-/** audience returns for whom somebody's rule allows an act, as the server has it. */
+/** audience fetches the audience of a user's privacy rule for an action. */
 const audience = async (person, act) => (await person.call('Privacy.Get')).settings.find((s) => s.act === act).audience;
 
-/** rules chooses for whom a rule allows something, in the settings. */
+/** rules sets the audience of a privacy rule in the settings. */
 async function rules(person, rule, whom) {
   await person.page.getByRole('button', { name: rule }).click();
   const sheet = person.page.getByRole('dialog', { name: rule });
@@ -72,7 +72,7 @@ browserTest('who is invited to a group by a stranger finds it among the requests
   await bob.sees('hello from Film club');
   await bob.row('Choir').click();
   await bob.page.getByRole('button', { name: 'Decline' }).click();
-  await bob.row('Film club').waitFor(); // Nothing is left to decide, so these are the chats again.
+  await bob.row('Film club').waitFor(); // No invitations remain, so the chat list is shown again.
   assert.equal(await bob.row('Choir').count(), 0);
   await until(undefined, () => bob.call('Groups.Get', { conversation_id: choir }).catch(() => undefined));
 });
@@ -180,7 +180,7 @@ browserTest(
       const [ann, kid] = [await born('ann', 40), await born('kid', 12)];
       for (const page of [ann, kid]) {
         await page.getByRole('heading', { name: 'What is stored' }).waitFor();
-        await page.getByRole('button', { name: 'Delete account' }).waitFor(); // For whoever does not agree.
+        await page.getByRole('button', { name: 'Delete account' }).waitFor(); // The alternative to accepting.
         await page.getByRole('button', { name: 'Accept' }).click();
       }
       await begun(ann);
@@ -267,7 +267,7 @@ browserTest(
   },
 );
 
-/** knows opens somebody's page among the people whom the person knows. */
+/** knows opens another user's profile from the People list. */
 async function knows(person, other) {
   await person.page.getByRole('link', { name: 'People' }).click();
   await person.page.getByRole('region', { name: 'People' }).getByRole('link', { name: other }).click();
@@ -320,7 +320,7 @@ browserTest('two people become friends: one asks a question, the other answers i
   await ann.page.getByRole('button', { name: 'Requests 1' }).click();
   await ann.page.getByRole('region', { name: 'People' }).getByRole('link', { name: 'Bob' }).click();
   await ann.page.getByText('At the slipway').waitFor();
-  await ann.page.reload(); // As if a link had led there: one click is not enough.
+  await ann.page.reload(); // Simulates arriving by a link, after which one click is not enough.
   await ann.page.getByRole('button', { name: 'Accept' }).click();
   await ann.page
     .getByRole('dialog', { name: 'wants to be your friend' })
@@ -574,7 +574,7 @@ browserTest('clicks that were meant for another site do not accept a request', a
   const accept = ann.page.getByRole('button', { name: 'Accept' });
   await accept.hover();
   await ann.page.clock.pauseAt(Date.now() + 5000);
-  await ann.page.evaluate(() => dispatchEvent(new Event('focus'))); // The window that has covered the page closes.
+  await ann.page.evaluate(() => dispatchEvent(new Event('focus'))); // Simulates closing a window that covered the page.
   for (let i = 0; i < 5; i++) {
     await ann.page.mouse.down();
     await ann.page.mouse.up();
@@ -607,7 +607,8 @@ browserTest(
         queueMicrotask(() => {
           const button = [...document.querySelectorAll('button')].find((b) => b.textContent.includes('Unblock'));
           if (button)
-            globalThis.atFirst ??= performance.now() > 10_000 ? 'none' : getComputedStyle(button).pointerEvents; // The guard does not wait longer.
+            // The clickjacking guard ends after 10 seconds.
+            globalThis.atFirst ??= performance.now() > 10_000 ? 'none' : getComputedStyle(button).pointerEvents;
         }),
       ).observe(document, { childList: true, subtree: true }),
     );

@@ -1,10 +1,10 @@
-// What people say about themselves, and where they are signed in.
+// Tests profiles and signed-in devices.
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
 import { typeConfirmation, until } from './fixture.mjs';
 
-/** sets fills in a field of the settings, which is saved when it is left. */
+/** sets fills in a settings field, and moves the focus away to save it. */
 async function sets(person, field, text) {
   await person.page.getByRole('textbox', { name: field, exact: true }).fill(text);
   await person.page.keyboard.press('Tab');
@@ -15,7 +15,8 @@ browserTest('a new name is there for others at once, and a refused one says why'
   const bob = await fixture.person('Bob');
   await fixture.direct(ann, bob);
   await ann.opens('Bob');
-  await ann.page.getByRole('region', { name: 'Bob' }).getByText('online').waitFor(); // From now on she hears of him.
+  // Ann is now subscribed to Bob's profile.
+  await ann.page.getByRole('region', { name: 'Bob' }).getByText('online').waitFor();
   await bob.page.getByRole('link', { name: /your profile/ }).click();
   await sets(bob, 'Last name', 'Marley');
   await ann.row('Bob Marley').waitFor();
@@ -44,8 +45,9 @@ browserTest('who is signed out from another device signs in again, and is where 
   const { pathname, hash } = new URL(ann.page.url());
   await ann.call('Devices.SignOut', { device_id: 'browser' });
   await ann.page.getByRole('heading', { name: 'This device was signed out' }).waitFor();
-  await until([], () => ann.page.evaluate(() => indexedDB.databases())); // Somebody else may have the device.
-  await new Promise((resolve) => setTimeout(resolve, 1100)); // Tokens say to the second when they were issued, and those of that second are dead.
+  await until([], () => ann.page.evaluate(() => indexedDB.databases())); // The device's next user must find no data.
+  // Issue times are in whole seconds, so a token from the second of the sign-out is revoked too.
+  await new Promise((resolve) => setTimeout(resolve, 1100));
   await ann.page.getByRole('textbox', { name: 'Sign-in link' }).fill(ann.signInLink());
   await ann.page.keyboard.press('Enter');
   await ann.page.getByRole('region', { name: 'Bob' }).waitFor();
@@ -192,7 +194,7 @@ browserTest('who did not ask for a copy of their data stops it, and signs out wh
   const ann = await fixture.person('Ann');
   await ann.call('Accounts.Export', { request_id: 'thief' });
   await ann.page.getByRole('dialog', { name: 'Was this you?' }).waitFor();
-  await ann.page.reload(); // That is no answer.
+  await ann.page.reload(); // A reload does not dismiss the question.
   await ann.page.getByRole('button', { name: 'No, it wasn’t me' }).click();
   await ann.page.getByRole('dialog', { name: 'Export canceled' }).waitFor();
   assert.deepEqual(await ann.call('Accounts.GetExport', {}), {});
@@ -233,11 +235,11 @@ browserTest('a browser whose token has ended keeps no chats, and gets them back 
   await ann.page.getByRole('textbox', { name: 'Sign-in link' }).fill(ann.signInLink());
   await ann.page.keyboard.press('Enter');
   await ann.sees('between us');
-  await until(true, keepsIt); // Although the first tab is still open.
+  await until(true, keepsIt); // The new tab writes the cache, although the first tab is still open.
 
   await first.close();
   await ann.closesPage();
-  await ann.call('Devices.SignOut', { device_id: 'browser' }); // While no page is there to hear it.
+  await ann.call('Devices.SignOut', { device_id: 'browser' }); // No page is open to receive the event.
   ann.page = await ann.context.newPage();
   await ann.page.goto(ann.link.url);
   await until(false, keepsIt);

@@ -1,4 +1,4 @@
-// The network between one person and the server. It can be cut, or go silent.
+// A TCP proxy between one user and the server. It can cut connections, or hold back the server's data.
 
 import { connect, createServer } from 'node:net';
 
@@ -14,9 +14,9 @@ export class NetworkProxy {
   state = 'up';
   wasDown = false;
   pairs = new Set();
-  sent = 0; // Bytes to the server,
-  received = 0; // and from it.
-  limit = Infinity; // When both together are more than this, the link is cut.
+  sent = 0; // Bytes sent to the server.
+  received = 0; // Bytes received from the server.
+  limit = Infinity; // The link is cut when sent + received exceeds this.
 
   join(near, port) {
     if (this.state === 'cut') return near.resetAndDestroy();
@@ -41,7 +41,7 @@ export class NetworkProxy {
     if (this.state === 'silent') pair.far.pause();
   }
 
-  /** cut ends all connections in the middle of whatever there is, and refuses new ones. */
+  /** cut resets all connections immediately, and refuses new ones. */
   cut() {
     this.state = 'cut';
     this.wasDown = true;
@@ -52,18 +52,18 @@ export class NetworkProxy {
     }
   }
 
-  /** cutAfter cuts it when so many more bytes have passed. */
+  /** cutAfter cuts the link after this many more bytes. */
   cutAfter(bytes) {
     this.limit = this.sent + this.received + bytes;
   }
 
-  /** silence lets everything through to the server and nothing back, as at the edge of a network. */
+  /** silence forwards the client's data, but holds back the server's data. */
   silence() {
     this.state = 'silent';
     for (const { far } of this.pairs) far.pause();
   }
 
-  /** restore brings the network back. What was on its way while there was silence arrives now. */
+  /** restore brings the network back, and delivers the data that `silence` held back. */
   restore() {
     this.state = 'up';
     for (const { far } of this.pairs) far.resume();

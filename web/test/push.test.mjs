@@ -1,4 +1,4 @@
-// Notifications: from the server through a push service to the worker, and off the screen again.
+// Tests push notifications: their delivery through a push service to the service worker, and their removal.
 
 import assert from 'node:assert/strict';
 import { FakePushService } from './fake-push.mjs';
@@ -17,7 +17,7 @@ browserTest(
 
     await bob.says(talk, 'Dinner?');
     await bob.says(talk, 'At eight');
-    await until(['Bob: At eight'], () => pushes.shown()); // One for each chat.
+    await until(['Bob: At eight'], () => pushes.shown()); // Each chat has one notification.
     await ann.opensApp();
     await ann.opens('Bob');
     await until([], () => pushes.shown());
@@ -45,7 +45,7 @@ browserTest(
     await until({ preview: 'SENDER', muted_types: ['CHANNEL'] }, chosen);
 
     await ann.closesPage();
-    pushes.subscription = undefined; // Browsers end them when they like.
+    pushes.subscription = undefined; // A browser can end a subscription at any time.
     await asBrowser(ann, 'Push.Unregister');
     await ann.opensApp();
     await until('WEB_PUSH', async () => (await asBrowser(ann, 'Push.Get')).registered);
@@ -110,7 +110,7 @@ browserTest('a call is pushed with the tab closed, and its notification answers 
 });
 
 browserTest('a browser that blocks notifications, or has none, is told so', async (fixture) => {
-  const ann = await fixture.person('Ann', { permissions: [] }); // All others are denied.
+  const ann = await fixture.person('Ann', { permissions: [] }); // An empty list denies all permissions.
   await toSettings(ann);
   await ann.page.getByText('Notifications are blocked').waitFor();
   assert.ok(await here(ann).isDisabled());
@@ -202,7 +202,7 @@ async function toSettings({ page }) {
 const here = ({ page }) => page.getByRole('switch', { name: 'Show notifications' });
 const asBrowser = ({ server, id }, method) => server.call(server.token(id, 'browser'), method);
 
-/** closesTab waits until the server knows it. What comes before that counts as seen. */
+/** closesTab closes the tab, and waits until the server knows. The server treats earlier messages as seen. */
 async function closesTab(person) {
   await person.closesPage();
   await asBrowser(person, 'Push.SetForeground');

@@ -1,4 +1,4 @@
-// A room: people come and go, and nothing that is said is kept.
+// Tests rooms, in which users join and leave, and messages are not stored.
 
 import assert from 'node:assert/strict';
 import { axe, accessibilityViolations } from './accessibility.test.mjs';
@@ -32,9 +32,9 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
   await presses(ann, 'Save');
   await presses(ann, 'Close');
 
-  const his = new URL(link.hash.replace('#/', '#'), bob.page.url()); // One of many ways to write it.
+  const his = new URL(link.hash.replace('#/', '#'), bob.page.url()); // An alternative form of the same link.
   await bob.page.goto('about:blank');
-  await bob.page.goto(his.href); // From another site, which must not learn who he is.
+  await bob.page.goto(his.href); // A link from another site must not reveal Bob by joining automatically.
   await shows(bob, 'Join this room?');
   await fixture.screenshot(bob, 'room-link');
   await shows(ann, '1 here now');
@@ -44,7 +44,7 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
       location.hash = hash;
     },
     link.hash.replace('/room', ''),
-  ); // Its number is enough.
+  ); // A link with only the room's ID also works.
   await presses(cat, 'Join');
   for (const p of [ann, bob, cat]) await shows(p, '3 here now');
   await shows(bob, 'Kick-off is at eight');

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { shared } from './fixture.mjs';
 
-/** made runs a function in an empty page. It returns an address with data. */
+/** made runs `make` in an empty page. `make` must return a data URL. */
 async function made(make, ...values) {
   const page = await shared.browser.newPage();
   const address = await page.evaluate(make, values);
@@ -12,7 +12,7 @@ async function made(make, ...values) {
   return Buffer.from(address.split('base64,')[1], 'base64');
 }
 
-/** sampleImage is one of the drawings that come with Kith, as a photo. */
+/** sampleImage renders one of Kith's bundled drawings as a photo. */
 export async function sampleImage(art, width = 1600, height = 1000) {
   const buffer = await made(
     async ([svg, width, height]) => {
@@ -32,7 +32,7 @@ export async function sampleImage(art, width = 1600, height = 1000) {
   return { name: `${art}.jpg`, mimeType: 'image/jpeg', buffer };
 }
 
-/** sampleVideo plays for about a second. padding is so many bytes more, in an element that players pass over. */
+/** sampleVideo returns a video of about one second. It adds `padding` bytes in an element that players skip. */
 export async function sampleVideo(padding = 0) {
   const recorded = await made(async () => {
     const canvas = Object.assign(document.createElement('canvas'), { width: 640, height: 360 });
@@ -65,7 +65,7 @@ export async function sampleVideo(padding = 0) {
   };
 }
 
-/** sampleAudio is silence in WAV: 8,000 samples of one byte a second. */
+/** sampleAudio returns a silent WAV file, with 8-bit samples at 8 kHz. */
 export function sampleAudio(seconds) {
   const buffer = Buffer.alloc(44 + seconds * 8000, 128);
   buffer.write('RIFF....WAVEfmt ');
@@ -89,7 +89,7 @@ const ask = (person, path, more) =>
     ...more,
   });
 
-/** upload uploads a file from another device of somebody, and returns it as a Media. */
+/** upload uploads a file as a user through the API, and returns it as a Media. */
 export async function upload(person, { name, buffer }) {
   const answer = await ask(person, `/v1/uploads?filename=${encodeURIComponent(name)}`, {
     method: 'POST',
@@ -98,6 +98,6 @@ export async function upload(person, { name, buffer }) {
   return { ref: (await answer.json()).ref };
 }
 
-/** fetchFile is the server's answer to somebody who asks for a file of a message. */
+/** fetchFile requests a message's file as a user, and returns the response. */
 export const fetchFile = (person, ref, conversation, seq, size) =>
   ask(person, `/v1/files/${ref}?conversation_id=${conversation}&seq=${seq}${size ? `&size=${size}` : ''}`);

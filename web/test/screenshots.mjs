@@ -1,5 +1,5 @@
-// Takes a screenshot of every screen: on a desktop, a tablet and a phone, in both themes and two
-// languages. People look at them after they have changed the style sheet. `make screenshots` runs it.
+// Takes a screenshot of every screen: on a desktop, a tablet and a phone, in both themes and two languages. Run `make
+// screenshots` to review a change to the stylesheets.
 
 import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -27,7 +27,7 @@ const views = {
   'phone-dark': { ...phone, colorScheme: 'dark' },
 };
 
-/** people have what is hard to draw: long names, no image, other scripts. */
+/** These users are hard to lay out: they have long names, no avatar, or non-Latin names. */
 const people = [
   ['Priya', '/art/priya.svg'],
   ['Tomás', '/art/tomas.svg'],
@@ -37,10 +37,13 @@ const people = [
   ['Sam', '/art/sam.svg'],
 ];
 
-/** Ann is here, and the others further and further to the north. */
+/** Ann's position. The other users are at increasing distances to the north. */
 const geolocation = { latitude: 48.861, longitude: 2.336, accuracy: 20 };
 
-/** withEvents gives Ann a tribe in which she has a seat, waits for one, and organises a series. */
+/**
+ * withEvents gives Ann a tribe with events: she attends one, is on the waiting list of another, and organizes a
+ * series.
+ */
 async function withEvents(ann, all) {
   const [priya, tomas] = all;
   const { conversation_id } = await priya.call('Tribes.Create', {
@@ -221,7 +224,7 @@ async function withTribes(ann, all) {
   };
 }
 
-/** withAlbums gives Ann's tribe albums, in one of which somebody wants an image removed. */
+/** withAlbums adds albums to Ann's tribe. One has a request to remove an image. */
 async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
   const album = async (title, kind, arts) => {
     const { seq } = await priya.call('Albums.Create', { conversation_id, title, shared: true, readers: { kind } });
@@ -251,7 +254,7 @@ async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
   return { album: seq };
 }
 
-/** town fills somebody's chats, and returns the addresses of what is in them. */
+/** town fills Ann's chats, and returns the routes to their contents. */
 async function town(fixture, ann) {
   const all = [];
   for (const [i, [name, avatar]] of people.entries()) {
@@ -451,7 +454,7 @@ async function town(fixture, ann) {
   };
 }
 
-/** withFiles makes a group with images and one with other files, and returns them with what can be offered there. */
+/** withFiles creates a group with images and a group with other files. It returns both, and sample files to attach. */
 async function withFiles(fixture, ann, priya, tomas) {
   const [photos, papers] = [
     await fixture.group('Photos', ann, priya, tomas),
@@ -515,7 +518,10 @@ async function withFiles(fixture, ann, priya, tomas) {
   };
 }
 
-/** screens are the addresses, and what is to be clicked there: by its place, for the words differ. */
+/**
+ * screens lists each screen's route and the elements to click. Elements are located by position, because labels differ
+ * by language.
+ */
 const screens = ({
   slow,
   sentRequest,
@@ -592,7 +598,7 @@ const screens = ({
     await page.locator('dialog').waitFor({ state: 'detached' });
     const { seq } = await priya.call('Live.Start', { conversation_id: direct, seconds: 3600 });
     for (const [i, north] of [0.004, 0.002].entries()) {
-      await page.waitForTimeout(5100); // The pace of the server.
+      await page.waitForTimeout(5100); // Wait out the server's rate limit.
       await priya.call('Live.Move', {
         conversation_id: direct,
         seq,
@@ -825,7 +831,7 @@ const screens = ({
         await page.locator('dialog .main').click();
         await page.locator('dialog .i-bin').waitFor();
       },
-    ], // Last, for a private place hides her.
+    ], // This comes last, because a private place hides Ann.
     'nearby-put': [
       `#/c/${group}/details`,
       async (page) => {
@@ -863,7 +869,7 @@ const screens = ({
     'live-ended': [
       `#/c/${direct}`,
       async (page) => {
-        // Otherwise all later images would have its strip.
+        // Otherwise all later screenshots would show the live location strip.
         for (const person of [ann, priya]) await person.call('Consents.Withdraw', { purpose: 'live_location' });
         await page.locator('.lives').waitFor({ state: 'detached' });
       },
@@ -1043,7 +1049,7 @@ const screens = ({
   };
 };
 
-/** ofModels are the screens that need an assistant and a translator. The town of `kith dev` has both. */
+/** ofModels lists the screens that need an assistant and a translator. The demo of `kith dev` has both. */
 const ofModels = (ann) => {
   const agrees = (purpose, yes) =>
     ann.call(yes ? 'Consents.Give' : 'Consents.Withdraw', { purpose, version: yes ? 1 : undefined });
@@ -1100,7 +1106,7 @@ const ofModels = (ann) => {
   };
 };
 
-/** show opens the client for somebody, or for nobody, and takes an image of each screen. */
+/** show opens the client, signed in if `user` is set, and takes a screenshot of each screen. */
 async function show(view, user, screens, at = shared.server) {
   const context = await shared.browser.newContext({
     locale: 'en',
@@ -1117,7 +1123,7 @@ async function show(view, user, screens, at = shared.server) {
     await page.getByRole('navigation', { name: 'Kith' }).waitFor();
   }
   for (const [name, [address, act]] of Object.entries(screens).filter(([name]) => only.test(name))) {
-    await page.goto('about:blank'); // Whatever was open is closed.
+    await page.goto('about:blank'); // Closes any open sheet or menu.
     await page.goto(`${server}/${address}`);
     await page.waitForLoadState('networkidle');
     await act?.(page);
@@ -1128,7 +1134,7 @@ async function show(view, user, screens, at = shared.server) {
   await context.close();
 }
 
-/** showCluster takes images of the console of a cluster that has lost a node. */
+/** showCluster takes screenshots of the console after a cluster has lost a node. */
 async function showCluster() {
   const cluster = await Cluster.start();
   try {
@@ -1162,7 +1168,8 @@ try {
   const places = await town(fixture, ann);
   for (const view of Object.keys(views)) {
     await show(view, ann, screens(places));
-    const models = await Server.town(1); // One for each view: an assistant greets only in an empty talk.
+    // Each view needs a new server, because an assistant greets only in an empty chat.
+    const models = await Server.town(1);
     await show(
       view,
       { id: 'ann' },

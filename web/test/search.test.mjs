@@ -1,4 +1,4 @@
-// Search: what was said is found again, and nothing that is gone.
+// Tests that search finds messages, but never deleted ones.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -24,7 +24,8 @@ browserTest(
 
     await bob.call('Messages.Revoke', { conversation_id: talk, seq: first });
     await ann.search.focus();
-    await ann.chats.getByRole('combobox', { name: 'Date' }).selectOption('week'); // A time alone is not enough.
+    // A date filter alone starts no search.
+    await ann.chats.getByRole('combobox', { name: 'Date' }).selectOption('week');
     await ann.page.getByText('Enter a keyword, or filter by sender').waitFor();
     await ann.chats.getByRole('combobox', { name: 'Date' }).selectOption('');
     await ann.search.fill('lighthouse');
@@ -112,7 +113,7 @@ browserTest(
   },
 );
 
-/** indexed waits until the server finds so many messages. Its index follows a moment behind. */
+/** indexed waits until a search finds `n` messages. The server updates its index asynchronously. */
 const indexed = (person, words, n) =>
   until([n, undefined], async () => {
     const { found, unindexed } = await person.call('Search.Messages', { filter: { words }, limit: 50 });

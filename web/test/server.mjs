@@ -1,4 +1,4 @@
-// The built server on a free port, with a store of its own.
+// Runs the built server on a free port, with its own data directory.
 
 import { execFileSync, spawn } from 'node:child_process';
 import { sign } from 'node:crypto';
@@ -12,7 +12,7 @@ import { readSigningKey } from './keyring.mjs';
 
 export const binary = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../../bin/kith', import.meta.url));
 
-/** The server takes no secret from its command line. */
+/** The server rejects secrets on its command line, so they are passed in environment variables. */
 const secret = (setting) => setting.includes('secret=') || setting.includes('join=kith-gateway-');
 const variable = (setting) => [
   `KITH_${setting.split('=')[0].toUpperCase().replaceAll('.', '__')}`,
@@ -27,7 +27,7 @@ const testTenant = [
 ];
 
 export class Server {
-  /** start starts a server. settings are those of `kith serve --set`. */
+  /** start starts a server. Each setting is a value for `kith serve --set`. */
   static start(...settings) {
     return Server.startIn(undefined, settings);
   }
@@ -69,7 +69,7 @@ export class Server {
     return Object.assign(server, { port: Number(new URL(http).port), internal: new URL(internal).host, key: node.key });
   }
 
-  /** town starts `kith dev` with a clock that runs so much faster. */
+  /** town starts `kith dev` with its clock sped up by the factor `clock`. */
   static async town(clock, ...flags) {
     const server = await Server.#run(() => ['dev', `--clock=${clock}`, ...flags], []);
     const internal = server.#says(/(?<=Internal +http:\/\/)\S+/);
@@ -110,7 +110,7 @@ export class Server {
     return server;
   }
 
-  /** says waits until the server has printed something. */
+  /** says waits until the server's output matches a pattern. */
   #says(pattern) {
     return Promise.race([
       new Promise((resolve) =>
@@ -126,7 +126,7 @@ export class Server {
 
   tokenTtl = 3600; // Seconds of the server's clock.
 
-  /** stop ends it like an operator. */
+  /** stop shuts the server down gracefully. */
   async stop() {
     this.process.kill('SIGTERM');
     const code = await this.ended;
@@ -156,7 +156,7 @@ export class Server {
     await this.killAndRestart();
   }
 
-  /** token signs somebody in, like `kith token`. more are further claims. */
+  /** token signs a token for a user, like `kith token`. `more` holds additional claims. */
   token(user, device, more) {
     const now = Math.floor(Date.now() / 1000);
     const part = (what) => Buffer.from(JSON.stringify(what)).toString('base64url');
@@ -164,15 +164,17 @@ export class Server {
     return `${text}.${sign(null, Buffer.from(text), this.key).toString('base64url')}`;
   }
 
-  /** runCommand runs a command of the operator, and returns what it prints. */
+  /** runCommand runs a `kith` command against this server, and returns its output. */
   runCommand(...words) {
     return execFileSync(binary, [...words, `--addr=${this.internal}`], { encoding: 'utf8' }).trim();
   }
 
-  /** The server closes a connection that was idle for 60 s. A call on it at that moment would fail, so it is closed here first. */
+  /**
+   * The server closes a connection after 60 idle seconds, which could race with a call. The agent closes it earlier.
+   */
   agent = new Agent({ keepAlive: true, maxSockets: 16, timeout: 30_000 });
 
-  /** call does something in somebody's name, as from another device of theirs. */
+  /** call calls an API method over HTTP with a token. */
   async call(token, method, body = {}) {
     const { status, text } = await new Promise((resolve, reject) => {
       const headers = { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` };

@@ -1,4 +1,4 @@
-// The other servers that signing in needs. The mail server and the provider are real ones.
+// External services for sign-in tests. The mail server and the OIDC provider are real implementations.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -47,7 +47,7 @@ export async function mailServer() {
       unread = '';
       return text;
     },
-    /** code waits for the next mail to an address. */
+    /** code waits for the next email to an address, and returns its 6-digit code. */
     async code(to) {
       const find = () => new RegExp(`^To: <${to}>[^]*?^(\\d{6}) `, 'm').exec(unread)?.[1];
       await until(true, () => Boolean(find()));
@@ -73,7 +73,7 @@ export async function smsGateway() {
   };
 }
 
-/** oidcProvider takes any name and password, once it was told where Kith is. */
+/** oidcProvider starts a provider that accepts any name and password. It must first be given Kith's URL. */
 export async function oidcProvider() {
   const [server, port] = await listenOnFreePort();
   const issuer = `http://127.0.0.1:${port}`;

@@ -1,4 +1,4 @@
-// Whatever people write and call themselves is text, and fits.
+// Tests that any message or name is rendered as plain text, and fits the layout.
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
@@ -58,7 +58,7 @@ browserTest('a text of 20,000 characters arrives whole', async (fixture) => {
   await bob.opens('Ann');
   const words = Array.from({ length: 3000 }, (_, i) => `w${1000 + i}`);
   await ann.field.focus();
-  await ann.page.keyboard.insertText(words.join(' ')); // As pasted.
+  await ann.page.keyboard.insertText(words.join(' ')); // Simulates pasting.
   await ann.field.press('Enter');
   await bob.log.getByText('w3999').waitFor();
   assert.deepEqual(await bob.reads(/w\d+/g), words);

@@ -1,4 +1,4 @@
-// Translations and transcripts. The other server is played here, and notes what it gets.
+// Tests translations and transcripts, with a fake external service that records its requests.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -17,7 +17,7 @@ const phrases = {
 const [first, second, third] = Object.keys(phrases);
 const spoken = 'I am at the slipway already, and I have a spare paddle for you.';
 
-/** bureau gives a test a server whose translator is LibreTranslate, and Ann her chat with Bob. */
+/** bureau starts a server with a fake LibreTranslate service, and creates Ann's chat with Bob. */
 async function bureau(fixture) {
   const outside = { got: [], down: false };
   const other = createServer(async (request, reply) => {
@@ -56,7 +56,7 @@ async function bureau(fixture) {
     ann.page.evaluate(
       () =>
         new Promise((resolve) => {
-          // The menus know what the server offers.
+          // The menus depend on the server's list of consents, so wait until the page has stored it.
           indexedDB.open('kith/demo/ann').onsuccess = ({ target: { result: db } }) => {
             db.transaction('rows').objectStore('rows').get('mine:consents').onsuccess = ({ target }) => {
               db.close();

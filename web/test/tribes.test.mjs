@@ -1,4 +1,4 @@
-// Tribes: founding one, posts and who reads them, comments, reports and bans.
+// Tests tribes: creation, posts and their audiences, comments, reports and bans.
 
 import assert from 'node:assert/strict';
 import { sampleImage } from './samples.mjs';
@@ -25,7 +25,7 @@ const opens = (person, text) =>
 const visits = (person, part) =>
   person.page.getByRole('navigation', { name: 'Sections' }).getByRole('link', { name: part }).click();
 
-/** chooses does something with a post or a comment, by its menu. */
+/** chooses selects an action from the menu of a post or a comment. */
 async function chooses(person, what, action) {
   await what
     .getByRole('button', { name: /^(Post|Comment) options/ })
@@ -270,7 +270,7 @@ browserTest(
     await sheet(ann).getByRole('combobox', { name: 'Audience' }).selectOption('Specific people');
     await button(sheet(ann), 'Bob').click();
     await fixture.screenshot(ann, 'tribes-chosen');
-    await ann.page.reload(); // What was begun is still there, and for the same people.
+    await ann.page.reload(); // The draft and its audience survive a reload.
     await button(ann, 'Write a post').click();
     await ann.goesOffline();
     await button(ann, 'Publish').click();
@@ -308,7 +308,7 @@ browserTest(
     await button(bob, 'Delete').click();
     await until({ paused: true }, () => bob.call('Browsing.List', {}));
 
-    // A long list comes in pages, and what a blocked person has written goes at once.
+    // A long list loads in pages, and a blocked user's content disappears immediately.
     for (let i = 1; i <= 24; i++)
       await cat.call('Messages.Send', {
         conversation_id,
@@ -316,7 +316,7 @@ browserTest(
       });
     await cat.says(conversation_id, '', {
       content: { text: { text: 'Film 25. #😀', entities: [{ type: 'hashtag', offset: 9, length: 2 }] } },
-    }); // No address can hold half of an emoji.
+    }); // This hashtag ends inside an emoji, so it cannot be encoded in a URL.
     await bob.page.getByRole('link', { name: /^Tribes\s+unread/ }).waitFor();
     await bob.page.setViewportSize(phone.viewport);
     await goes(bob, `#/t/${conversation_id}`);
@@ -334,7 +334,7 @@ browserTest(
       back.evaluate((link) => link === document.activeElement && link.getBoundingClientRect().bottom < innerHeight),
     );
 
-    // A thread is busy above 300 comments a minute, and these may fall into two.
+    // A thread counts as busy above 300 comments a minute. Send over 600, because they may span two minutes.
     const {
       posts: [, { seq }],
     } = await cat.call('Posts.List', { conversation_id, limit: 2 });
@@ -345,7 +345,7 @@ browserTest(
     await until(true, async () => {
       await cat.says(thread, 'The last word');
       return await button(bob, /^\d+ new comments?$/).isVisible();
-    }); // Until he has subscribed.
+    }); // Repeat until Bob's page has subscribed.
     await button(bob, /^\d+ new comments?$/).click();
     await comment(bob, 'The last word').first().waitFor();
     await bob.page.keyboard.press('Escape');
@@ -368,7 +368,7 @@ browserTest(
     await button(bob, 'Block').click();
     await bob.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
 
-    // Who is blocked gets no event, and yet their open screen changes.
+    // A blocked user gets no event, but their open screen must still update.
     await ann.says(conversation_id, 'Good night');
     await post(bob, 'Good night').waitFor();
     await ann.call('Privacy.Block', { request_id: 'block', user_id: bob.id });
@@ -405,7 +405,7 @@ browserTest(
     await until(1, async () => (await ann.call('Reminders.List', {})).reminders?.length);
     await button(ann, 'Earlier comments').click();
     await button(ann, 'More comments').waitFor();
-    await goes(ann, `#/c/${thread}/${named}`); // Where its notification leads.
+    await goes(ann, `#/c/${thread}/${named}`); // The comment's notification opens this URL.
     await focused(comment(ann, 'at noon?'));
 
     await bob.call('Albums.Create', { request_id: 'album', conversation_id, title: 'Spring' });

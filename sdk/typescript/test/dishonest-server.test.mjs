@@ -24,7 +24,7 @@ const chats = {};
 const addresses = {};
 const forged = {};
 
-/** What the server does now: the user that it adds to the group's roster, and its changes to each message. */
+/** The server's current attack: the user that it adds to the group's roster, and its changes to each message. */
 let intruder, alter;
 
 /** The group's members when Ann last dismissed its notice. */
@@ -100,7 +100,7 @@ async function addIntruder(user) {
   await ann.settle();
 }
 
-/** assertNoLeak checks what Ann has sent since the last check. It returns the users who were sent a group key. */
+/** assertNoLeak checks Ann's requests since the last check. It returns the recipients of group keys. */
 function assertNoLeak() {
   const plaintext = ann.sent.splice(0).filter((data) => data.includes(canary));
   assert.deepEqual(plaintext, [], 'plaintext has left');

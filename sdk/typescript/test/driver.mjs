@@ -24,7 +24,8 @@ const keysContaining = async (text) =>
   [...(await disk.read(''))].filter(([, value]) => JSON.stringify(value).includes(text)).map(([key]) => key);
 
 async function fetchToken(url) {
-  const response = await fetch(url, { signal: AbortSignal.timeout(5000) }); // It can hang after a cut.
+  // The request can hang after the network is cut.
+  const response = await fetch(url, { signal: AbortSignal.timeout(5000) });
   if (response.status !== 200) throw new Error(`status ${response.status}`);
   return response.text();
 }

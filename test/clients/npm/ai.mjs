@@ -1,5 +1,5 @@
-// The unmodified SDKs for models against the AI API. ai_test.go starts the server, whose assistant "sage" is the stand-in.
-// Whatever has the word "canary" must not reach the model.
+// Tests the AI API with the model vendors' unmodified SDKs. ai_test.go starts the server, whose assistant "sage" uses
+// a fake model. Text that contains the word "canary" must not reach the model.
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';

@@ -21,7 +21,7 @@ export function deepEqual(got, want, message = 'not equal') {
   if (found) fail(`${message}: ${found}`);
 }
 
-// maxShown is how much of a value a failure shows, in characters.
+// maxShown limits the length of a value in a failure message, in characters.
 const maxShown = 1000;
 
 const show = (value) => (JSON.stringify(value) ?? String(value)).slice(0, maxShown);

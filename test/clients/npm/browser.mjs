@@ -24,7 +24,6 @@ globalThis.names = async (file) => {
   return [...cases.keys()].slice(others);
 };
 
-// run runs one case of a file.
 globalThis.run = async (file, name) => {
   await import(`/${file}`);
   try {

@@ -1,8 +1,8 @@
-// The Go tests have the servers, the links and the keys. Cases use them over HTTP.
+// The Go tests own the servers, the network proxies and the keys. Test cases control them over HTTP.
 
 import { control } from '#environment';
 
-// order sends an order to the Go tests.
+// controlRequest sends a command to the Go tests.
 export async function controlRequest(what, fields = {}) {
   const resp = await fetch(`${control}/${what}`, { method: 'POST', body: JSON.stringify(fields) });
   const text = await resp.text();

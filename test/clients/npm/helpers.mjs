@@ -1,5 +1,4 @@
-// What all cases need, in Node and in browsers: people, their devices, and a bad
-// network.
+// Helpers for all test cases, in Node and in browsers: users, their devices, and an unreliable network.
 
 import { afterEach, JSONClient, ProtobufClient, transport } from '#environment';
 import * as assert from './assert.mjs';
@@ -86,7 +85,8 @@ export class Person {
   }
 
   async direct(other) {
-    await other.post('Directs.Open', { user_id: this.id }); // Otherwise they would have to accept a request.
+    // Otherwise the other user would have to accept a message request.
+    await other.post('Directs.Open', { user_id: this.id });
     return (await this.post('Directs.Open', { user_id: other.id })).conversation_id;
   }
 
@@ -122,7 +122,7 @@ export class Person {
   }
 }
 
-// devices are those of the current test. The tests of a file run one at a time.
+// devices holds the current test's devices. The tests of a file run one at a time.
 let devices = [];
 
 afterEach(() => {
@@ -211,7 +211,7 @@ export class Device {
     return sub;
   }
 
-  // follow subscribes to a person. It returns their cards, the latest last.
+  // follow subscribes to a user's profile. It returns the list of received profile cards, oldest first.
   follow(person) {
     const cards = [];
     const sub = this.client.newSubscription(`p:${person.id}`);
@@ -253,7 +253,7 @@ export class Device {
     c.events.push(e);
   }
 
-  // until waits until is returns true. want describes it.
+  // until waits until `is` returns true. `want` describes the condition in the timeout error.
   until(want, is) {
     return new Promise((resolve, reject) => {
       const late = setTimeout(
@@ -319,7 +319,7 @@ export class Device {
     return this.until(`${log} unsubscribed`, () => this.channels.get(log)?.open === false && this.channels.get(log));
   }
 
-  // signalled waits for a signal. Signals are in no log.
+  // signalled waits for a signal, which is an event that is not stored in a log.
   signalled(what, is) {
     return this.until(`the signal ${what}`, () => this.signals.find(is));
   }
@@ -334,7 +334,7 @@ export class Device {
     return this.dialect.reply(method, data);
   }
 
-  // insist repeats a call until there is an answer, even over several connections.
+  // insist retries a call until the server replies, even across reconnects.
   async insist(method, req) {
     for (;;) {
       try {

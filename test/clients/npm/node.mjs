@@ -21,7 +21,7 @@ const library = path.dirname(createRequire(import.meta.url).resolve('protobufjs/
 // locate returns the path of an imported .proto file.
 export const locate = (proto) => path.join(proto.startsWith('google/') ? library : repository, proto);
 
-// control is the address of the Go tests, which execute orders.
+// control is the address at which the Go tests accept commands.
 export const control = process.env.KITH_TEST_CONTROL;
 if (!control) throw new Error('these cases are run by: go test ./test/clients -run TestNPM');
 

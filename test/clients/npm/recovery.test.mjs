@@ -1,5 +1,5 @@
-// Unmodified npm clients lose connections but no events. No test calls disconnect() for
-// that: the TCP connection breaks.
+// Unmodified npm clients lose no events when they lose a connection. The tests break the TCP connection instead of
+// calling disconnect().
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';

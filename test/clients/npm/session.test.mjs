@@ -47,7 +47,7 @@ for (const dialect of dialects.filter((d) => d.name !== 'protobuf with json')) {
     const foreign = (await elsewhere.token('phone')).split('.')[2];
     for (const token of ['hello', `${good.slice(0, -4)}AAAA`, [...good.split('.').slice(0, 2), foreign].join('.')]) {
       const phone = await ann.device('phone', dialect, { token });
-      // The code of the error that answers connect; the close that follows has 3500.
+      // The connect command fails with code 101. The server then closes the connection with code 3500.
       assert.equal((await phone.gaveUp()).code, 101);
     }
   });
@@ -69,7 +69,7 @@ for (const dialect of dialects.filter((d) => d.name !== 'protobuf with json')) {
     const end = await laptop.gaveUp();
     assert.equal(end.code, 4502);
     assert.ok(end.reason.includes('signed out'), end.reason);
-    assert.equal(tokens, 1); // It does not reconnect.
+    assert.equal(tokens, 1); // The client does not reconnect.
     await phone.hears(ann.own, 'that it is out', (e) => e.type === 'DeviceSignedOut' && e.body.device_id === 'laptop');
     // The user signs in again at once. A new token of the same second might count as
     // older than the sign-out, so the SDK has to request another one.

@@ -70,7 +70,7 @@ for (const dialect of dialects) {
     const begin = Date.now();
     await hers.call('Privacy.Block', { user_id: bob.id });
     await says(5);
-    assert.deepEqual(cards[4].presence, { roughly: 'RECENTLY' }); // Like somebody who does not show it.
+    assert.deepEqual(cards[4].presence, { roughly: 'RECENTLY' }); // A user with hidden presence looks the same.
     assert.ok(Date.now() - begin < 20_000, 'a block took long to have an effect'); // The machine may be busy; usually it takes half a second.
   });
 

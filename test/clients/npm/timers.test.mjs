@@ -1,5 +1,4 @@
-// Things that happen at a set time: messages that delete themselves, and scheduled
-// messages.
+// Tests disappearing messages and scheduled messages.
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
