@@ -9,7 +9,7 @@ import type { Rolldown } from 'vite';
  */
 const areas = {
   session: 'offline.ts|api|push/alerts.ts|push/offer.tsx',
-  'sign-in': 'profiles/sign-in.tsx|legal/onboarding.tsx|start',
+  'sign-in': 'accounts/sign-in.tsx|legal/onboarding.tsx|start',
   chat: 'messages|dialogs|files|cards|stickers|search|folders|inline|translate|sponsored|service|store|ui',
   encryption: 'encryption',
   calls: 'calls',

@@ -1,4 +1,4 @@
-// Generates the emoji picker's data in src/messages/emoji, one file per language.
+// Generates the emoji picker's data in src/components/emoji, one file per language.
 //
 //   npm pack emojibase-data@17.0.0 && tar xf emojibase-data-17.0.0.tgz && node emoji.mjs package
 
@@ -26,9 +26,9 @@ for (const language of ['en', 'ru', 'zh']) {
   const uses = new Map();
   for (const e of all) for (const tag of e.tags ?? []) uses.set(tag, (uses.get(tag) ?? 0) + 1);
   const text = all.map((e, i) => (i && e.group !== all[i - 1].group ? '\n' : '') + line(e, uses)).join('\n'); // A blank line separates groups.
-  writeFileSync(`src/messages/emoji/${language}.txt`, `${text}\n`);
+  writeFileSync(`src/components/emoji/${language}.txt`, `${text}\n`);
 }
-copyFileSync(`${from}/LICENSE`, 'src/messages/emoji/LICENSE');
+copyFileSync(`${from}/LICENSE`, 'src/components/emoji/LICENSE');
 
 /**
  * line formats an emoji as "emoji name|keywords". Flags omit the name, because browsers provide country

@@ -9,7 +9,7 @@ import (
 	"kith/actors/pb"
 )
 
-// web/src/messages/spans.test.ts checks that the web client links exactly the marked parts of these texts.
+// web/src/components/text/spans.test.ts checks that the web client links exactly the marked parts of these texts.
 func TestHasLink_MatchesWebClient(t *testing.T) {
 	data, err := os.ReadFile("testdata/bare_links.json")
 	if err != nil {

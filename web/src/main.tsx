@@ -4,17 +4,17 @@ import { computed } from '@preact/signals';
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import './ui/kith.css';
-import './accounts/state.ts';
+import './store/credentials.ts';
 import { closeCode, connected } from './api/socket.ts';
 import { adoptSession, inPortal, replacesSession, session, consumeSignInLink } from './api/session.ts';
-import { callsLoaded } from './calls/entry.ts';
+import { callsLoaded } from './components/loaders/calls.ts';
 import { staffRoles, unreadCases } from './cases/state.ts';
-import { reminderDue } from './catchup/entry.ts';
+import { reminderDue } from './components/loaders/catchup.ts';
 import { startDiagnostics } from './diagnostics/entry.ts';
 import { ignoreImeKeys } from './ui/ime.ts';
 import { handleShortcut } from './shortcuts.ts';
 import { Chats } from './dialogs/list.tsx';
-import { invitations } from './groups/invitations.ts';
+import { invitations } from './store/invitations.ts';
 import { ownShares } from './location/state.ts';
 import { PersonAvatar } from './ui/avatar.tsx';
 import { listenForLongPress } from './ui/long-press.ts';
@@ -23,23 +23,23 @@ import { closeMenu, Menu } from './ui/menu.tsx';
 import { Lazy } from './ui/lazy.tsx';
 import { closeSheetOnBack, SheetHost } from './ui/sheet.tsx';
 import { unlockAudio } from './ui/tones.ts';
-import { ownSanctions } from './sanctions/state.ts';
-import { StatusBanner, Toast } from './banner.tsx';
+import { ownSanctions } from './store/sanctions.ts';
+import { StatusBanner, Toast } from './components/banner.tsx';
 import { guardFirstClick } from './ui/clickjacking.ts';
-import { Conversation } from './messages/conversation.tsx';
-import { nearby, nearbyEnabled } from './nearby/state.ts';
-import './people/requesters.ts';
-import { followRequests } from './people/follows.ts';
-import { unreadPersonNotices } from './people/notices.ts';
-import { incomingFriendRequests } from './people/pending-friends.ts';
-import './profiles/appearance.ts';
-import './profiles/export-state.ts';
+import { Conversation } from './conversation/conversation.tsx';
+import { nearby, nearbyEnabled } from './store/nearby.ts';
+import './store/requesters.ts';
+import { followRequests } from './store/follows.ts';
+import { unreadPersonNotices } from './store/person-notices.ts';
+import { incomingFriendRequests } from './store/pending-friends.ts';
+import './ui/appearance.ts';
+import './legal/export-state.ts';
 import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toStaff, toTribe } from './route.ts';
 import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
-import { startSession } from './start-session.ts';
+import { startSession } from './accounts/start-session.ts';
 import { language, formatNumber, preferredLanguage, setLanguage, t } from './i18n/index.ts';
-import { unreadNotices } from './tribes/activity.ts';
+import { unreadNotices } from './store/tribe-activity.ts';
 
 /** True once the server reports that Nearby is disabled. The Nearby route then shows the chat list. */
 const unoffered = computed(() => Boolean(nearby.value) && !nearbyEnabled.value);
@@ -52,7 +52,7 @@ function App() {
     document.querySelector<HTMLLinkElement>('link[rel=icon]')!.href = `/art/kith${unread.value ? '-unread' : ''}.svg`;
   }, [unread.value]);
   if (!me.value || (closeCode.value && !connected.value))
-    return <Lazy load={() => import('./profiles/sign-in.tsx')} what="SignIn" />;
+    return <Lazy load={() => import('./accounts/sign-in.tsx')} what="SignIn" />;
   return (
     <>
       <StatusBanner />
@@ -69,7 +69,7 @@ function App() {
         <NavRail />
         <main>
           {at.at === 'settings' ? (
-            <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" />
+            <Lazy load={() => import('./settings/settings.tsx')} what="Settings" />
           ) : at.at === 'staff' ? (
             <Lazy load={() => import('./staff/area.tsx')} what="StaffArea" props={at} />
           ) : at.at === 'people' ? (
@@ -210,7 +210,7 @@ function Chat() {
   if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || (dialog.info?.page_of && !at.details && !at.files)))
     return <Lazy load={() => import('./tribes/page.tsx')} what="PageInChats" props={{ dialog, seq: at.seq }} />;
   if (at.at === 'chat' && at.details)
-    return <Lazy load={() => import('./groups/details.tsx')} what="Details" props={{ dialog }} />;
+    return <Lazy load={() => import('./conversation/details.tsx')} what="Details" props={{ dialog }} />;
   if (at.at === 'chat' && at.files && dialog.side !== 'ASKED')
     return (
       <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="SharedFiles" props={{ dialog }} />
@@ -243,7 +243,7 @@ async function followLink(back?: string): Promise<boolean> {
   const asks = replacesSession(next);
   if (!asks && (await adoptSession(next))) return true;
   readRoute();
-  void import('./profiles/switch-account.ts').then((m) => (asks ? m.askToSwitch(next) : m.refuseLink()));
+  void import('./accounts/switch-account.ts').then((m) => (asks ? m.askToSwitch(next) : m.refuseLink()));
   return false;
 }
 

@@ -1,8 +1,8 @@
-// Global keyboard shortcuts. Components handle their own keys; profiles/shortcuts.tsx shows the full list.
+// Global keyboard shortcuts. Components handle their own keys; settings/shortcuts.tsx shows the full list.
 
-import { openShortcuts } from './profiles/open.tsx';
+import { openShortcuts } from './components/loaders/profiles.tsx';
 import { navigate, route, toAsk, toChat, toStaff, toTribe } from './route.ts';
-import { showsResults, focusSearch } from './search/state.ts';
+import { showsResults, focusSearch } from './store/search.ts';
 import { chats } from './store/state.ts';
 import { acceptsText, redirectTyping } from './ui/keyboard.ts';
 

@@ -1,4 +1,4 @@
-// Formatting, spoilers, links and emoji completion. src/messages/markdown.test.ts tests the syntax.
+// Formatting, spoilers, links and emoji completion. src/components/text/markdown.test.ts tests the syntax.
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';

@@ -74,7 +74,7 @@ func (r *request) findOwnLink(conversation uint64, token string) (*pb.InviteLink
 	}
 }
 
-// renderInviteLink uses the format of web/src/groups/link.tsx. As in Telegram, another member's link ends
+// renderInviteLink uses the format of web/src/components/join-link.tsx. As in Telegram, another member's link ends
 // in "...".
 func (r *request) renderInviteLink(conversation uint64, link *pb.InviteLinkItem, creator *User) *ChatInviteLink {
 	return &ChatInviteLink{

@@ -7,7 +7,7 @@ import { findUser } from '../cases/find-user.ts';
 import { joinLabels } from '../cases/labels.ts';
 import type { CasePanelProps, OutcomeFieldsProps } from '../cases/types.ts';
 import { toPerson } from '../route.ts';
-import { useQuery } from '../tribes/queries.ts';
+import { useQuery } from '../store/queries.ts';
 import { strings } from './strings.ts';
 
 /** How long to wait after a keystroke before looking up a user, in ms. */

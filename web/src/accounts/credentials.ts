@@ -5,7 +5,7 @@ import type { AddCredentialRequest, CredentialItem, Proof } from '@kith/sdk/type
 import { closeSheet } from '../ui/sheet.tsx';
 import { me, ownName, person } from '../store/state.ts';
 import { formatDateTime, t } from '../i18n/index.ts';
-import { ownCredentials } from './state.ts';
+import { ownCredentials } from '../store/credentials.ts';
 import {
   fetchSignInMethods,
   byCode,

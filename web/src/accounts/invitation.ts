@@ -6,7 +6,7 @@ import type { GetInvitePreviewResponse } from '@kith/sdk/types';
 import { httpCall, sharedStorage, signInTenant } from '../api/http.ts';
 import type { KithError } from '../api/socket.ts';
 import { route } from '../route.ts';
-import { seenInviteKey } from './state.ts';
+import { seenInviteKey } from '../store/credentials.ts';
 import { strings } from './strings.ts';
 
 export interface Invitation {

@@ -9,7 +9,7 @@ import { navigate, toSettings } from '../route.ts';
 import { formatDateTime, t } from '../i18n/index.ts';
 import { compactNumber } from '../i18n/digits.ts';
 import { add, withReauthentication, stopNewNumber } from './credentials.ts';
-import { parseLinkTicket, signUpRoute, ownCredentials, reclaimedRoute } from './state.ts';
+import { parseLinkTicket, signUpRoute, ownCredentials, reclaimedRoute } from '../store/credentials.ts';
 import { fromProvider } from './proofs.ts';
 import { showFailure, showStepInSheet } from './step.tsx';
 import { showReclaimStatus, cancelReclaimWith, reclaimAccount, reclaimWith, showPendingReclaim } from './reclaim.ts';

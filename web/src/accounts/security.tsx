@@ -15,8 +15,8 @@ import {
   stopNewNumber,
   type SignInMethod,
 } from './credentials.ts';
-import { networkLabel } from '../profiles/network.ts';
-import { ownCredentials } from './state.ts';
+import { networkLabel } from './network.ts';
+import { ownCredentials } from '../store/credentials.ts';
 import { fetchSignInMethods, hasPasskeys, providers, toProvider, signInMethods } from './proofs.ts';
 import { showFailure } from './step.tsx';
 import { nameOf, cancelReclaim, reclaimAccount } from './reclaim.ts';

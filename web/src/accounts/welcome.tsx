@@ -8,7 +8,7 @@ import type { KithError } from '../api/socket.ts';
 import { clearSession, inPortal, saveSession, randomId, type Session } from '../api/session.ts';
 import type { FinishSignInRequest, Proof, SecondFactor } from '@kith/sdk/types';
 import { formatList, formatDateTime, t } from '../i18n/index.ts';
-import { signUpRoute, reclaimedRoute } from './state.ts';
+import { signUpRoute, reclaimedRoute } from '../store/credentials.ts';
 import { addressKind } from './address.ts';
 import { useInvitation, type Invitation } from './invitation.ts';
 import {

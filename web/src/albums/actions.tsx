@@ -17,7 +17,7 @@ import { enqueue, lastError } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
 import { promptText, withoutToast } from '../tribes/actions.tsx';
-import { report } from '../cases/open.ts';
+import { report } from '../components/loaders/cases.ts';
 import { toPost } from '../tribes/common.tsx';
 import { Audience, isValidAudience } from '../tribes/editor.tsx';
 import { slideOf, type Album } from './common.tsx';

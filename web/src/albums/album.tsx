@@ -2,15 +2,15 @@
 
 import { call } from '../api/socket.ts';
 import type { PostItem } from '@kith/sdk/types';
-import { textOf } from '../files/content.ts';
-import { openFilePicker } from '../files/picker.ts';
+import { textOf } from '../store/message-content.ts';
+import { openFilePicker } from '../components/file-picker.ts';
 import { uploadProgress } from '../files/common.tsx';
 import { cancel } from '../files/send.ts';
 import { Icon } from '../ui/icons.tsx';
 import { pending, enqueue } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
 import { formatNumber, t } from '../i18n/index.ts';
-import { useQuery, useAuthors, usePagedQuery } from '../tribes/queries.ts';
+import { useQuery, useAuthors, usePagedQuery } from '../store/queries.ts';
 import { toPost } from '../tribes/common.tsx';
 import { ratios } from '../tribes/post.tsx';
 import { loadActions, itemCountLabel, Thumbnail, affectsAlbum, type Album } from './common.tsx';

@@ -6,7 +6,7 @@ import type { Slide } from '../files/slides.ts';
 import { Tile } from '../files/tile.tsx';
 import type { Message } from '@kith/sdk/log';
 import type { SyncEvent } from '../store/sync.ts';
-import { affectsVisibility } from '../tribes/queries.ts';
+import { affectsVisibility } from '../store/queries.ts';
 import './albums.css';
 import { strings } from './strings.ts';
 

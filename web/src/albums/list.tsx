@@ -3,13 +3,13 @@
 
 import { call } from '../api/socket.ts';
 import type { ListAlbumsRequest, PostItem } from '@kith/sdk/types';
-import { textOf } from '../files/content.ts';
+import { textOf } from '../store/message-content.ts';
 import { useFile } from '../files/fetch.ts';
 import { useBlur } from '../files/common.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';
-import { usePagedQuery } from '../tribes/queries.ts';
+import { usePagedQuery } from '../store/queries.ts';
 import { EmptyState, toPost, type Rights } from '../tribes/common.tsx';
 import { loadActions, itemCountLabel, Thumbnail, affectsAlbum, type Album } from './common.tsx';
 import { strings } from './strings.ts';

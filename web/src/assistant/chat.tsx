@@ -4,7 +4,7 @@
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import type { AssistantItem } from '@kith/sdk/types';
-import { directWith } from '../dialogs/direct.ts';
+import { directWith } from '../store/directs.ts';
 import { markUnread } from '../dialogs/menu.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -12,23 +12,23 @@ import { confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { SelectionBar } from '../messages/selection-bar.tsx';
 import { selectedIn } from '../messages/selection.ts';
 import { Composer } from '../messages/composer.tsx';
-import { draftIn, maxTextLength } from '../messages/drafts.ts';
+import { draftIn, maxTextLength } from '../store/drafts.ts';
 import { History } from '../messages/history.tsx';
 import { PinnedBar } from '../messages/pins.tsx';
-import { openPerson } from '../profiles/open.tsx';
+import { openPerson } from '../components/loaders/profiles.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { isMessage } from '@kith/sdk/log';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { pendingMessages } from '../store/pending-messages.ts';
 import { log, nameOf, person } from '../store/state.ts';
 import { formatNumber, t } from '../i18n/index.ts';
-import { openAssistantChat } from './ask.ts';
+import { openAssistantChat } from '../components/ask-assistant.ts';
 import { Stop } from './answers.tsx';
 import { Consent, askConsent, modelLocation } from './consent.tsx';
 import { GrantList, useGrants } from './grants.tsx';
 import { streamingAnswers } from './streaming.ts';
-import { assistant, catalog } from './catalog.ts';
-import { answersModule } from './entry.tsx';
+import { assistant, catalog } from '../store/assistants.ts';
+import { answersModule } from '../components/loaders/assistant.tsx';
 import { strings } from './strings.ts';
 
 /** The remaining quota is shown once it drops to this number of questions. */

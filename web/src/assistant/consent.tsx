@@ -5,11 +5,11 @@ import { call, connected, type KithError } from '../api/socket.ts';
 import type { AssistantItem } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { hostOf } from '../messages/spans.ts';
+import { hostOf } from '../components/text/spans.ts';
 import { randomId } from '../api/session.ts';
 import { t } from '../i18n/index.ts';
-import { assistants, catalog, purpose } from './catalog.ts';
-import { confirmTransfer } from '../legal/cross-border.ts';
+import { assistants, catalog, purpose } from '../store/assistants.ts';
+import { confirmTransfer } from '../components/loaders/cross-border.ts';
 import { strings } from './strings.ts';
 
 /** askConsent opens the consent form, and calls `then` if the user agrees. */

@@ -11,7 +11,7 @@ import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Select } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { isMinor } from '../people/minor.ts';
+import { isMinor } from '../store/age.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
 import { userResource } from '../store/resource.ts';
 import { lastError } from '../store/outbox.ts';
@@ -20,7 +20,7 @@ import { toDeviceDelay, serverNow } from '../store/time.ts';
 import { formatFutureTime, formatShortDate, formatDuration, t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { Policy, modelLocation } from './consent.tsx';
-import { catalog } from './catalog.ts';
+import { catalog } from '../store/assistants.ts';
 import { strings } from './strings.ts';
 
 const grants = userResource<readonly Grant[]>({

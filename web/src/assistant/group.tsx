@@ -2,7 +2,7 @@
 
 import type { AssistantItem } from '@kith/sdk/types';
 import { showInviteResult } from '../groups/invite.tsx';
-import { invite } from '../groups/acquaintances.ts';
+import { invite } from '../store/acquaintances.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';
@@ -11,7 +11,7 @@ import type { Dialog } from '../store/dialog.ts';
 import { t } from '../i18n/index.ts';
 import { askConsent, Policy, modelLocation } from './consent.tsx';
 import { grantSheet, rangeLabel, revoke, expiryLabel, useGrants } from './grants.tsx';
-import { assistant, catalog } from './catalog.ts';
+import { assistant, catalog } from '../store/assistants.ts';
 import { strings } from './strings.ts';
 
 /** addAssistantSheet returns a sheet for adding one of the given assistants to a group. */

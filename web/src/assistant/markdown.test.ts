@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MarkdownNode } from '../messages/markdown-tree.ts';
+import type { MarkdownNode } from '../components/text/markdown-tree.ts';
 import { citationsIn, maxCitations, parseAnswer } from './markdown.ts';
 
 const draw = (node: MarkdownNode): string =>

@@ -1,7 +1,7 @@
 // Prepares a model's answer for display. The answer is untrusted, so links and images become plain text in
 // the form "label (URL)". The tree has two additional tags: "think" for reasoning, and "cite" for citations.
 
-import { parseDocument, plainText, type MarkdownNode } from '../messages/markdown-tree.ts';
+import { parseDocument, plainText, type MarkdownNode } from '../components/text/markdown-tree.ts';
 
 /**
  * sanitize strips bidirectional controls, which could disguise one URL as another. It also strips invisible

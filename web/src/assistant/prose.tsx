@@ -4,10 +4,10 @@
 import { h, type ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { AnswerSource } from '@kith/sdk/types';
-import { CodeBlock } from '../messages/formatted.tsx';
-import { plainText, type MarkdownElement, type MarkdownNode } from '../messages/markdown-tree.ts';
-import { spansOf } from '../messages/spans.ts';
-import { renderSpans } from '../messages/message-text.tsx';
+import { CodeBlock } from '../components/text/formatted.tsx';
+import { plainText, type MarkdownElement, type MarkdownNode } from '../components/text/markdown-tree.ts';
+import { spansOf } from '../components/text/spans.ts';
+import { renderSpans } from '../components/text/message-text.tsx';
 import { toChat, toComment, toTribe } from '../route.ts';
 import { citationsIn } from './markdown.ts';
 import { strings } from './strings.ts';

@@ -10,14 +10,14 @@ import { ChatAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { PreviewText } from '../messages/bidi.tsx';
+import { PreviewText } from '../components/text/bidi.tsx';
 import { toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { find, fromPage } from '@kith/sdk/log';
 import { dialog } from '../store/state.ts';
 import type { SyncEvent } from '../store/sync.ts';
 import { formatShortDate, t } from '../i18n/index.ts';
-import { useQuery } from '../tribes/queries.ts';
+import { useQuery } from '../store/queries.ts';
 import { toSource } from './prose.tsx';
 import { strings } from './strings.ts';
 

@@ -2,7 +2,7 @@
 // overview is shown.
 
 import Overview from '../catchup/overview.tsx';
-import { directWith } from '../dialogs/direct.ts';
+import { directWith } from '../store/directs.ts';
 import { rovingTabIndex } from '../ui/keyboard.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -10,7 +10,7 @@ import { Lazy } from '../ui/lazy.tsx';
 import { route, toAsk } from '../route.ts';
 import { isAssistant } from '../store/dialog.ts';
 import { formatNumber, t } from '../i18n/index.ts';
-import { assistants } from './catalog.ts';
+import { assistants } from '../store/assistants.ts';
 import { strings } from './strings.ts';
 
 const overview = 'overview';

@@ -2,14 +2,14 @@
 
 import { call, connected } from '../api/socket.ts';
 import type { GeneratedEnding, UseItem } from '@kith/sdk/types';
-import { usePages } from '../groups/pagination.ts';
+import { usePages } from '../store/pagination.ts';
 import { Rows, Switch } from '../ui/rows.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
-import { consents } from '../legal/consent-state.ts';
+import { consents } from '../store/consents.ts';
 import { nameOf, person } from '../store/state.ts';
 import { formatList, formatDateTime, t } from '../i18n/index.ts';
 import { askConsent } from './consent.tsx';
-import { improvementPurpose, catalog, purpose } from './catalog.ts';
+import { improvementPurpose, catalog, purpose } from '../store/assistants.ts';
 import { fieldName } from './receipt.tsx';
 import { strings } from './strings.ts';
 

@@ -2,7 +2,7 @@
 
 import { request } from '../cases/api.ts';
 import { HelpRow } from '../cases/forms.tsx';
-import { useQuery } from '../tribes/queries.ts';
+import { useQuery } from '../store/queries.ts';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { EntryRow } from './entry.tsx';
 import { strings } from './strings.ts';

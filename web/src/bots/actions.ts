@@ -2,8 +2,8 @@
 
 import type { KeyboardButton } from '@kith/sdk/types';
 import { t } from '../i18n/index.ts';
-import { confirmLink } from '../messages/formatted.tsx';
-import { isSafeUrl } from '../messages/spans.ts';
+import { confirmLink } from '../components/text/formatted.tsx';
+import { isSafeUrl } from '../components/text/spans.ts';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
 import { press, showAlert, showToast } from './callback.tsx';

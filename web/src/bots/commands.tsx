@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { RefObject } from 'preact';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 import type { BotMenuResponse } from '@kith/sdk/types';
-import { draftIn, saveDraft, setDraft } from '../messages/drafts.ts';
+import { draftIn, saveDraft, setDraft } from '../store/drafts.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { addressCommand, sendMessage } from './send.ts';

@@ -7,7 +7,7 @@ import { call, connected } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { BotMenuResponse, KeyboardButton } from '@kith/sdk/types';
 import { language } from '../i18n/index.ts';
-import { draftIn, setDraft } from '../messages/drafts.ts';
+import { draftIn, setDraft } from '../store/drafts.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { find, messagesOf } from '@kith/sdk/log';
 import { perConversation } from '../store/per-conversation.ts';

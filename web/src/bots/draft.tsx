@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { BotDraftChanged } from '@kith/sdk/types';
-import { MessageText } from '../messages/message-text.tsx';
+import { MessageText } from '../components/text/message-text.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
 import { onEvent } from '../store/sync.ts';

@@ -3,7 +3,7 @@
 import type { Quote } from '@kith/sdk/types';
 import { call } from '../api/socket.ts';
 import { quoteText } from '../catchup/quotes.ts';
-import { usePages } from '../groups/pagination.ts';
+import { usePages } from '../store/pagination.ts';
 import { formatShortDate, t } from '../i18n/index.ts';
 import { may } from '../messages/actions.tsx';
 import { ChatChecklist } from '../messages/forward-sheet.tsx';

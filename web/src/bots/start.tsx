@@ -2,9 +2,9 @@
 
 import { useSignal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
-import { openSoon } from '../dialogs/direct.ts';
+import { openSoon } from '../store/directs.ts';
 import { t } from '../i18n/index.ts';
-import { MessageText } from '../messages/message-text.tsx';
+import { MessageText } from '../components/text/message-text.tsx';
 import { botUsername, type Dialog } from '../store/dialog.ts';
 import { pending } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';

@@ -1,9 +1,9 @@
 // Shows a new token. It is never stored on the device.
 
 import type { BotInfo } from '@kith/sdk/types';
-import { Copy } from '../groups/link.tsx';
+import { Copy } from '../components/join-link.tsx';
 import { t } from '../i18n/index.ts';
-import { CodeBlock } from '../messages/formatted.tsx';
+import { CodeBlock } from '../components/text/formatted.tsx';
 import { RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { strings } from './strings.ts';

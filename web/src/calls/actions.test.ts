@@ -64,7 +64,7 @@ const listeners = new Set<(event: object) => void>();
 const closeCode = signal(0);
 vi.doMock('../api/socket.ts', () => ({ call, closeCode, connected: signal(true) }));
 vi.doMock('../api/http.ts', () => ({ httpCall: call }));
-vi.doMock('../encryption/state.ts', () => ({ deviceState: signal('ready') }));
+vi.doMock('../store/encryption.ts', () => ({ deviceState: signal('ready') }));
 vi.doMock('../store/state.ts', () => ({ me: signal('ann'), dialogs: signal(new Map([[direct, { peer: 'bob' }]])) }));
 vi.doMock('../store/sync.ts', () => ({
   onEvent(listener: (event: object) => void) {

@@ -4,7 +4,7 @@ import { computed, effect } from '@preact/signals';
 import { randomId } from '../api/session.ts';
 import { call, closeCode, type KithError } from '../api/socket.ts';
 import type { CallState, JoinCallRequest } from '@kith/sdk/types';
-import { deviceState } from '../encryption/state.ts';
+import { deviceState } from '../store/encryption.ts';
 import { me } from '../store/state.ts';
 import { closeDevices, openDevices, setCamera } from './devices.ts';
 import { applyState, busyIn, silence } from './incoming.ts';

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { CallState } from '@kith/sdk/types';
-import { deviceState, engine } from '../encryption/state.ts';
+import { deviceState, engine } from '../store/encryption.ts';
 import { SecureChannel, verificationTimeout, type SecureSignal } from './verification.ts';
 
 const [plainGroup, encryptedGroup, directWithCat] = [1, 2, 3];
 
 // Envelopes are plain JSON here. The browser tests use Olm.
-vi.mock('../encryption/state.ts', () => ({
+vi.mock('../store/encryption.ts', () => ({
   deviceState: {},
   engine: {
     address: vi.fn(async () => 'age1'),

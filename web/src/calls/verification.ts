@@ -4,7 +4,7 @@
 import type { KithError } from '../api/socket.ts';
 import type { CallParticipant, CallState } from '@kith/sdk/types';
 import type { CallMessage, Device } from '@kith/sdk/encryption/engine/api';
-import { deviceState, engine } from '../encryption/state.ts';
+import { deviceState, engine } from '../store/encryption.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { dialogs } from '../store/state.ts';
 

@@ -1,8 +1,8 @@
 // The card of a shared contact.
 
 import type { Contact } from '@kith/sdk/types';
-import { truncate } from '../messages/preview.ts';
-import { openPerson } from '../profiles/open.tsx';
+import { truncate } from '../components/text/preview.ts';
+import { openPerson } from '../components/loaders/profiles.tsx';
 import { Avatar, PersonAvatar } from '../ui/avatar.tsx';
 import { strings } from './strings.ts';
 

@@ -2,8 +2,8 @@
 // not shift.
 
 import type { Link } from '@kith/sdk/types';
-import { truncate } from '../messages/preview.ts';
-import { hostOf } from '../messages/spans.ts';
+import { truncate } from '../components/text/preview.ts';
+import { hostOf } from '../components/text/spans.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import './cards.css';
 

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { Contact } from '@kith/sdk/types';
-import { PeoplePicker } from '../groups/people-picker.tsx';
+import { PeoplePicker } from '../components/people-picker.tsx';
 import { t } from '../i18n/index.ts';
 import { lastSeq } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { randomId } from '../api/session.ts';
-import { openFilePicker } from '../files/picker.ts';
+import { openFilePicker } from '../components/file-picker.ts';
 import { formatBytes, t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
 import { errorText, request } from './api.ts';

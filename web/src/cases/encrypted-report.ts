@@ -3,8 +3,8 @@
 
 import { call, type KithError } from '../api/socket.ts';
 import type { Content, DecryptedMessage } from '@kith/sdk/types';
-import { engine, isSecret } from '../encryption/state.ts';
-import { isEncryptedFile, itemsOf, refOf } from '../files/content.ts';
+import { engine, isSecret } from '../store/encryption.ts';
+import { isEncryptedFile, itemsOf, refOf } from '../store/message-content.ts';
 import { fetchFile } from '../files/fetch.ts';
 import { me } from '../store/state.ts';
 import type { ReportSender } from './types.ts';

@@ -4,11 +4,11 @@
 import type { ComponentChildren } from 'preact';
 import type { AlbumItem, Content, Evidence } from '@kith/sdk/types';
 import { closeCode } from '../api/socket.ts';
-import { isEncryptedFile, itemsOf, linkOf, refOf } from '../files/content.ts';
+import { isEncryptedFile, itemsOf, linkOf, refOf } from '../store/message-content.ts';
 import { Document } from '../files/document.tsx';
 import { Tile } from '../files/tile.tsx';
 import { Voice } from '../files/voice.tsx';
-import { fullPreviewText } from '../messages/preview.ts';
+import { fullPreviewText } from '../components/text/preview.ts';
 import type { Message } from '@kith/sdk/log';
 import { Lazy } from '../ui/lazy.tsx';
 import { extractText } from './extract-text.ts';

@@ -1,7 +1,7 @@
 // Extracts all text, URLs and contact details from a message, including any that its bubble hides.
 
 import type { Content } from '@kith/sdk/types';
-import { captionOf, itemsOf, linkOf, textOf } from '../files/content.ts';
+import { captionOf, itemsOf, linkOf, textOf } from '../store/message-content.ts';
 
 const some = (all: (string | undefined)[]) => [...new Set(all.filter((text): text is string => Boolean(text)))];
 

@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { randomId } from '../api/session.ts';
 import { call } from '../api/socket.ts';
 import { t } from '../i18n/index.ts';
-import { age } from '../people/minor.ts';
+import { age } from '../store/age.ts';
 import { isAssistant } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { lastError } from '../store/outbox.ts';

@@ -8,7 +8,7 @@ import { Origin } from '../messages/origin.tsx';
 import { toComment } from '../route.ts';
 import { keyOf, splitHighlights } from '../search/hits.ts';
 import { dialog } from '../store/state.ts';
-import { useQuery } from '../tribes/queries.ts';
+import { useQuery } from '../store/queries.ts';
 import { AskAssistant, messageGrant } from './ask-assistant.tsx';
 import { Timestamp } from './digest.tsx';
 import { toMessage, affectsMessages, quoteAuthor } from './quotes.ts';

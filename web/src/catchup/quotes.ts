@@ -8,7 +8,7 @@ import { alters, removes } from '../search/hits.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import type { SyncEvent } from '../store/sync.ts';
 import { t } from '../i18n/index.ts';
-import { affectsVisibility } from '../tribes/queries.ts';
+import { affectsVisibility } from '../store/queries.ts';
 
 type MessageRef = Pick<Quote, 'conversation_id' | 'seq' | 'by' | 'parent_id' | 'post'>;
 

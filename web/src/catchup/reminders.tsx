@@ -7,9 +7,9 @@ import { Icon } from '../ui/icons.tsx';
 import { pending, enqueue } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import { formatFutureTime, formatDateTime } from '../i18n/index.ts';
-import { useQuery } from '../tribes/queries.ts';
+import { useQuery } from '../store/queries.ts';
 import { AskAssistant, messageGrant } from './ask-assistant.tsx';
-import { openRemind } from './entry.ts';
+import { openRemind } from '../components/loaders/catchup.ts';
 import { toMessage, affectsMessages, quoteText, quoteAuthor } from './quotes.ts';
 import { strings } from './strings.ts';
 

@@ -1,7 +1,7 @@
 // Loads the crash and usage reporter once the user has opted in.
 
 import { computed, effect } from '@preact/signals';
-import { consents } from '../legal/consent-state.ts';
+import { consents } from '../store/consents.ts';
 
 export const diagnosticsAllowed = computed(() => consents.value.some((c) => c.purpose === 'diagnostics' && c.given));
 

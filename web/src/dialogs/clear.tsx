@@ -2,8 +2,8 @@
 
 import { signal } from '@preact/signals';
 import { t } from '../i18n/index.ts';
-import { saveDraft, setDraft } from '../messages/drafts.ts';
-import { clearable } from '../messages/limits.ts';
+import { saveDraft, setDraft } from '../store/drafts.ts';
+import { clearable } from '../store/message-limits.ts';
 import { closeChat } from '../route.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
 import { discard, enqueue, pending } from '../store/outbox.ts';

@@ -5,7 +5,7 @@ import { mayBeSent } from '@kith/sdk/core';
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '@kith/sdk/types';
-import { hasEncryptedChats, loadChatScreens, Lock } from '../encryption/entry.tsx';
+import { hasEncryptedChats, loadChatScreens, Lock } from '../components/loaders/encryption.tsx';
 import {
   hasPosts,
   isBot,
@@ -22,17 +22,17 @@ import { isMessage, type Message } from '@kith/sdk/log';
 import { pending } from '../store/outbox.ts';
 import { hasSynced } from '../store/sync.ts';
 import { chatsIn, folderList, loadFolderSheets } from '../folders/state.ts';
-import { invitations } from '../groups/invitations.ts';
+import { invitations } from '../store/invitations.ts';
 import { rovingTabIndex, focusComposer, focusList } from '../ui/keyboard.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { UserBadge } from '../ui/badge.tsx';
 import { openSheet } from '../ui/sheet.tsx';
-import { IsolatedText, PreviewText } from '../messages/bidi.tsx';
-import { truncate } from '../messages/preview.ts';
+import { IsolatedText, PreviewText } from '../components/text/bidi.tsx';
+import { truncate } from '../components/text/preview.ts';
 import { navigate, route, toChat } from '../route.ts';
-import { showsResults, endSearch, filtered, filters, searching, searchText } from '../search/state.ts';
+import { showsResults, endSearch, filtered, filters, searching, searchText } from '../store/search.ts';
 import { formatShortTime, formatNumber, t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { chatMenu } from './menu.ts';
@@ -154,12 +154,7 @@ export function Chats() {
             </li>
           ))}
           {showsResults.value && (
-            <Lazy
-              load={() => import('../search/result-list.tsx')}
-              what="SearchResults"
-              props={{ above: shown }}
-              quiet
-            />
+            <Lazy load={() => import('./search-results.tsx')} what="SearchResults" props={{ above: shown }} quiet />
           )}
           {toArchive && (
             <li>

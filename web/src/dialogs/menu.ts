@@ -1,8 +1,8 @@
 // The context menu of a chat list row.
 
-import { openMissed } from '../catchup/entry.ts';
-import { canStartSecretChat, loadSecretActions } from '../encryption/entry.tsx';
-import { isSecret } from '../encryption/state.ts';
+import { openMissed } from '../components/loaders/catchup.ts';
+import { canStartSecretChat, loadSecretActions } from '../components/loaders/encryption.tsx';
+import { isSecret } from '../store/encryption.ts';
 import { canBeInFolder } from '../folders/rules.ts';
 import { loadFolderSheets } from '../folders/state.ts';
 import { isAssistant, isMuted, isSaved, isUnread, isService, type Dialog } from '../store/dialog.ts';
@@ -12,7 +12,7 @@ import { updateDialog, chats, person } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
 import { menuPosition, openMenu, type MenuItem, type MenuPosition } from '../ui/menu.tsx';
 import { formatDuration, formatFutureTime, t } from '../i18n/index.ts';
-import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../components/loaders/translate.ts';
 
 type Settings = NonNullable<Dialog['settings']>;
 

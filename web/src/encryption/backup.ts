@@ -5,7 +5,7 @@ import { computed, effect, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
 import { load, save } from '../store/persist.ts';
 import { serverNow } from '../store/time.ts';
-import { deviceState } from './state.ts';
+import { deviceState } from '../store/encryption.ts';
 import { mergeBackup, pendingPuts, prepareBackup, putItem, readItem, vault, vaultItem } from './vault.ts';
 
 const dayMs = 86_400_000;

@@ -1,7 +1,7 @@
 // The parts of the chat screen and the chat list that appear only with encrypted chats.
 
 import type { ComponentChildren } from 'preact';
-import { openDirect } from '../dialogs/direct.ts';
+import { openDirect } from '../store/directs.ts';
 import { formatDuration, formatList, t } from '../i18n/index.ts';
 import { strings as peopleStrings } from '../people/strings.ts';
 import { toSettings } from '../route.ts';
@@ -12,7 +12,7 @@ import { confirm } from '../ui/sheet.tsx';
 import type { MessageStatus } from '@kith/sdk/encryption/engine/api';
 import { acceptIdentity, openSafetyNumber } from './safety.tsx';
 import { endSecretChat, showError } from './secret.tsx';
-import { chatStates, deviceState, engine, isRefused, isSecret, trust } from './state.ts';
+import { chatStates, deviceState, engine, isRefused, isSecret, trust } from '../store/encryption.ts';
 import { strings } from './strings.ts';
 import { isKeyUnsaved } from './vault.ts';
 

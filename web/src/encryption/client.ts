@@ -9,7 +9,7 @@ import { KithError } from '../api/socket.ts';
 import { t } from '../i18n/index.ts';
 import { engineName, erased, pins } from '../store/encrypted.ts';
 import { errorText } from './errors.ts';
-import { state } from './state.ts';
+import { state } from '../store/encryption.ts';
 
 pins.add([]); // The record's presence starts the engine at the next page load.
 

@@ -1,13 +1,13 @@
 // The encryption rows of the chat details and profile screens.
 
 import { t } from '../i18n/index.ts';
-import { MuteSettings } from '../push/mute.tsx';
+import { MuteSettings } from '../components/mute-settings.tsx';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Select } from '../ui/rows.tsx';
 import { openSafetyNumber } from './safety.tsx';
 import { confirmClearSecret, confirmEnd, setTimer, timerChoices, timerOf } from './secret.tsx';
-import { chatStates, isRefused, isSecret, trust } from './state.ts';
+import { chatStates, isRefused, isSecret, trust } from '../store/encryption.ts';
 import { strings } from './strings.ts';
 
 /** EncryptionNote says that a chat is encrypted, and which features it therefore lacks. */

@@ -5,12 +5,12 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { showStepInSheet } from '../accounts/step.tsx';
 import { KithError } from '../api/socket.ts';
-import { Copy } from '../groups/link.tsx';
+import { Copy } from '../components/join-link.tsx';
 import { t } from '../i18n/index.ts';
 import { compactNumber } from '../i18n/digits.ts';
 import { QRCode } from '../ui/qr-code.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { deviceState, engine } from './state.ts';
+import { deviceState, engine } from '../store/encryption.ts';
 import { strings } from './strings.ts';
 import { markKeySaved } from './vault.ts';
 

@@ -5,7 +5,7 @@ import { connected } from '../api/socket.ts';
 import { toPerson, toSettings } from '../route.ts';
 import { approveDevice } from './device-sheets.tsx';
 import { openSafetyNumber } from './safety.tsx';
-import { deviceState } from './state.ts';
+import { deviceState } from '../store/encryption.ts';
 
 export function EncryptionLink({ path: [kind, subject = '', number] }: { path: string[] }) {
   const ready = connected.value && deviceState.value !== 'starting';

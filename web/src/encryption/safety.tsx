@@ -10,7 +10,7 @@ import { QRCode } from '../ui/qr-code.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import type { Safety } from '@kith/sdk/encryption/engine/api';
 import { showError } from './secret.tsx';
-import { deviceState, engine, trust } from './state.ts';
+import { deviceState, engine, trust } from '../store/encryption.ts';
 import { strings } from './strings.ts';
 
 /** openSafetyNumber shows the safety number with a user. `scanned` is the number from their QR code, if any. */

@@ -9,7 +9,7 @@ import type { Dialog } from '../store/dialog.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { openMenu, type MenuPosition } from '../ui/menu.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
-import { chatStates, deviceState, engine } from './state.ts';
+import { chatStates, deviceState, engine } from '../store/encryption.ts';
 import { strings } from './strings.ts';
 
 export function showError(error: Error) {

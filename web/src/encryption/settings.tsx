@@ -5,7 +5,7 @@ import { RowLabel, Rows } from '../ui/rows.tsx';
 import { BackupSection } from './backup-settings.tsx';
 import { PassportSection } from './passport.tsx';
 import { showError } from './secret.tsx';
-import { deviceState } from './state.ts';
+import { deviceState } from '../store/encryption.ts';
 import { strings } from './strings.ts';
 import { isKeyUnsaved } from './vault.ts';
 

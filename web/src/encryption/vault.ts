@@ -5,7 +5,7 @@ import { call } from '../api/socket.ts';
 import type { VaultEntry } from '@kith/sdk/types';
 import { enqueue, outbox, type OutboxItem } from '../store/outbox.ts';
 import { userResource } from '../store/resource.ts';
-import { deviceState, engine } from './state.ts';
+import { deviceState, engine } from '../store/encryption.ts';
 
 /** vault lists the items without their data. It is undefined until loaded. */
 export const vault = userResource<readonly VaultEntry[] | undefined>({

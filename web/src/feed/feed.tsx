@@ -10,7 +10,7 @@ import { toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { dialog, dialogs, tribes } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { affectsVisibility, useNewPosts, usePagedQuery } from '../tribes/queries.ts';
+import { affectsVisibility, useNewPosts, usePagedQuery } from '../store/queries.ts';
 import { discoveryEnabled } from '../tribes/discovery.ts';
 import { keyOf } from '../tribes/state.ts';
 import { LoadMore, EmptyState, TribeAvatar, type Rights } from '../tribes/common.tsx';

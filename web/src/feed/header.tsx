@@ -3,7 +3,7 @@
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { t } from '../i18n/index.ts';
-import { unreadNotices } from '../tribes/activity.ts';
+import { unreadNotices } from '../store/tribe-activity.ts';
 import { offeredStreams, type Stream } from '../tribes/tribes.tsx';
 import { strings as ofTribes } from '../tribes/strings.ts';
 import './feed.css';

@@ -8,9 +8,9 @@ import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { parseTags } from '../nearby/tags.ts';
 import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/index.ts';
-import { useQuery } from '../tribes/queries.ts';
+import { useQuery } from '../store/queries.ts';
 import { errorMessage } from '../tribes/common.tsx';
-import { consentSetting } from './consent.ts';
+import { consentSetting } from '../store/consent-setting.ts';
 import { chooseDistrict } from './area.tsx';
 import { strings } from './strings.ts';
 

@@ -2,7 +2,7 @@
 
 import { uploading } from '../store/outbox.ts';
 import { AudioFile, isAudioFile } from './audio.tsx';
-import { captionOf, itemsOf, layout } from './content.ts';
+import { captionOf, itemsOf, layout } from '../store/message-content.ts';
 import { Document, ViewOnceImage } from './document.tsx';
 import type { AttachmentProps } from './frame.tsx';
 import { uploadProgress, ProgressRing } from './common.tsx';

@@ -2,8 +2,8 @@
 // of strangers with a pending request are not loaded.
 
 import { computed } from '@preact/signals';
-import { commonGroups } from '../groups/acquaintances.ts';
-import { isUnacceptedRequester } from '../people/requesters.ts';
+import { commonGroups } from '../store/acquaintances.ts';
+import { isUnacceptedRequester } from '../store/requesters.ts';
 import { route } from '../route.ts';
 import { dialogs, person } from '../store/state.ts';
 import { useFile } from './fetch.ts';

@@ -6,10 +6,10 @@ import { useEffect, useMemo } from 'preact/hooks';
 import { auth, httpCall } from '../api/http.ts';
 import { connected, KithError } from '../api/socket.ts';
 import type { FilePlace } from '@kith/sdk/types';
-import { engine } from '../encryption/state.ts';
+import { engine } from '../store/encryption.ts';
 import { hides } from '@kith/sdk/log';
 import { onEvent } from '../store/sync.ts';
-import { encryptedPrefix, isEncryptedFile, maxCiphertextBytes } from './content.ts';
+import { encryptedPrefix, isEncryptedFile, maxCiphertextBytes } from '../store/message-content.ts';
 import { find, evict, cacheFile, type Entry, type Size } from './cache.ts';
 
 /** attachmentPlace locates a file of a message. `caseId` is set if the message is a case's evidence. */

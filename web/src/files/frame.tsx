@@ -3,10 +3,10 @@
 
 import type { Content } from '@kith/sdk/types';
 import { Lazy } from '../ui/lazy.tsx';
-import { MessageText, type TextActions } from '../messages/message-text.tsx';
+import { MessageText, type TextActions } from '../components/text/message-text.tsx';
 import type { Message } from '@kith/sdk/log';
 import type { OutboxItem } from '../store/outbox.ts';
-import { captionOf, itemsOf, layout, textOf } from './content.ts';
+import { captionOf, itemsOf, layout, textOf } from '../store/message-content.ts';
 
 /** frameOf returns the CSS class and style for a bubble with attachments. */
 export function frameOf(content: Content) {

@@ -7,13 +7,13 @@ import { randomId } from '../api/session.ts';
 import type { AlbumItem, Content, Text } from '@kith/sdk/types';
 import { isEncrypted } from '../store/encrypted.ts';
 import { confirm } from '../ui/sheet.tsx';
-import { setDraft, draftIn, saveDraft } from '../messages/drafts.ts';
+import { setDraft, draftIn, saveDraft } from '../store/drafts.ts';
 import { load, save } from '../store/persist.ts';
 import { lastSeq } from '@kith/sdk/log';
 import { discard, outbox, enqueue, type PendingFile, type OutboxItem } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { encryptedPrefix, itemsOf, textOf, withCaption } from './content.ts';
+import { encryptedPrefix, itemsOf, textOf, withCaption } from '../store/message-content.ts';
 import { splitIntoAlbums, type PickedFile } from './inspect.ts';
 import { strings } from './strings.ts';
 

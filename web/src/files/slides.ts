@@ -5,7 +5,7 @@ import type { AlbumItem } from '@kith/sdk/types';
 import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
 import type { Message } from '@kith/sdk/log';
 import { dialog } from '../store/state.ts';
-import { itemsOf } from './content.ts';
+import { itemsOf } from '../store/message-content.ts';
 
 export interface Slide {
   message: Message;

@@ -3,7 +3,7 @@
 
 import type { FilePlace } from '@kith/sdk/types';
 import type { Entry } from './cache.ts';
-import { isEncryptedFile } from './content.ts';
+import { isEncryptedFile } from '../store/message-content.ts';
 import { isFinal, loadFile, signedUrl, retryDelay, toFileError, type FileError } from './fetch.ts';
 
 /** Reload a buffering file after this many ms without data. */

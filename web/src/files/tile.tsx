@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { AlbumItem, Image, Video } from '@kith/sdk/types';
-import { engine } from '../encryption/state.ts';
+import { engine } from '../store/encryption.ts';
 import { Icon } from '../ui/icons.tsx';
 import type { Message } from '@kith/sdk/log';
 import { lastError } from '../store/outbox.ts';
@@ -13,7 +13,7 @@ import { attachmentPlace, isFinal, loadFile, toFileError, useFile } from './fetc
 import type { AttachmentProps } from './frame.tsx';
 import { formatPlayTime } from '../i18n/play-time.ts';
 import { FileErrorLabel, useBlur, useOutboxUrl } from './common.tsx';
-import { isEncryptedFile, isHosted, itemsOf } from './content.ts';
+import { isEncryptedFile, isHosted, itemsOf } from '../store/message-content.ts';
 import { isCovered } from './slides.ts';
 import { strings } from './strings.ts';
 

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
 import type { FileItem } from '@kith/sdk/types';
-import { usePages } from '../groups/pagination.ts';
+import { usePages } from '../store/pagination.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';

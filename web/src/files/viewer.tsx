@@ -15,8 +15,8 @@ import type { Message } from '@kith/sdk/log';
 import { dialog, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { formatDateTime, t } from '../i18n/index.ts';
-import { maskSpoilers } from '../messages/spans.ts';
-import { textOf } from './content.ts';
+import { maskSpoilers } from '../components/text/spans.ts';
+import { textOf } from '../store/message-content.ts';
 import {
   attachmentPlace,
   download,

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { ChatFolder, FolderRules } from '@kith/sdk/types';
 import { titleOf } from '../dialogs/list.tsx';
-import { isSecret } from '../encryption/state.ts';
+import { isSecret } from '../store/encryption.ts';
 import { t } from '../i18n/index.ts';
 import { ChatChecklist } from '../messages/forward-sheet.tsx';
 import { enqueue } from '../store/outbox.ts';

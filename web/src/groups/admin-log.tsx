@@ -6,11 +6,11 @@ import type { AdminLogEntry, Content } from '@kith/sdk/types';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Select, Rows } from '../ui/rows.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
-import { fullPreviewText } from '../messages/preview.ts';
+import { fullPreviewText } from '../components/text/preview.ts';
 import { nameOf, person } from '../store/state.ts';
 import { formatShortTime, formatDuration, formatDateTime, t } from '../i18n/index.ts';
 import { rightNames, roleSummary } from './moderation.tsx';
-import { usePages } from './pagination.ts';
+import { usePages } from '../store/pagination.ts';
 import { strings } from './strings.ts';
 
 type ActionKind = keyof typeof strings.acts;

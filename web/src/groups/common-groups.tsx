@@ -5,7 +5,7 @@ import { titleOf } from '../dialogs/list.tsx';
 import { ChatAvatar } from '../ui/avatar.tsx';
 import { toChat } from '../route.ts';
 import { t } from '../i18n/index.ts';
-import { commonGroups, loadAcquaintances } from './acquaintances.ts';
+import { commonGroups, loadAcquaintances } from '../store/acquaintances.ts';
 import { memberCountLabel } from './presence.ts';
 
 export function CommonGroups({ user }: { user: string }) {

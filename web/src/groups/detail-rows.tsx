@@ -4,7 +4,7 @@ import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Select } from '../ui/rows.tsx';
-import { useAutoDelete } from '../messages/autodelete.ts';
+import { useAutoDelete } from '../components/autodelete.ts';
 import { toChat } from '../route.ts';
 import { moderates, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';

@@ -1,15 +1,15 @@
 // The details screen of a group or channel. It loads separately, because direct chats need none of its code.
 
 import { isEncrypted } from '../store/encrypted.ts';
-import { ReportRow } from '../cases/report-row.tsx';
+import { ReportRow } from '../components/report-row.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
-import { nearbyEnabled } from '../nearby/state.ts';
+import { nearbyEnabled } from '../store/nearby.ts';
 import { PublicLink } from '../public/settings.tsx';
-import { MuteSettings } from '../push/mute.tsx';
+import { MuteSettings } from '../components/mute-settings.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { t } from '../i18n/index.ts';
 import { AutoDelete, Encryption, Files } from './detail-rows.tsx';
@@ -17,7 +17,7 @@ import { editGroupSheet } from './edit.tsx';
 import { useGroup } from './group.ts';
 import { InviteButtons } from './invite-buttons.tsx';
 import { Leave } from './leave.tsx';
-import { Link } from './link.tsx';
+import { Link } from '../components/join-link.tsx';
 import { Modes } from './modes.tsx';
 import { GroupHeader } from './header.tsx';
 import { useOnlineCount } from './presence.ts';

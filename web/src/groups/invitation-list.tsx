@@ -5,7 +5,7 @@ import { Icon } from '../ui/icons.tsx';
 import { route, toChat } from '../route.ts';
 import { nameOf, person } from '../store/state.ts';
 import { formatShortTime, t } from '../i18n/index.ts';
-import { invitations } from './invitations.ts';
+import { invitations } from '../store/invitations.ts';
 import { asDialog } from './join.tsx';
 
 export const Invitations = () => (

@@ -11,7 +11,7 @@ import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/index.ts';
 import { inviteSheet } from './invite.tsx';
-import { Link, linkTo } from './link.tsx';
+import { Link, linkTo } from '../components/join-link.tsx';
 import { strings } from './strings.ts';
 
 /** How long the button shows that the link was copied, in ms. */

@@ -10,9 +10,9 @@ import { Skeleton } from '../ui/skeleton.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { formatFutureTime, formatDuration, formatNumber, t } from '../i18n/index.ts';
-import { Copy, linkTo } from './link.tsx';
+import { Copy, linkTo } from '../components/join-link.tsx';
 import { expiryAfter, durations } from './moderation.tsx';
-import { usePages } from './pagination.ts';
+import { usePages } from '../store/pagination.ts';
 import { strings } from './strings.ts';
 
 export function InviteLinks({ group }: { group: GetGroupResponse }) {

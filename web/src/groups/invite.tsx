@@ -3,9 +3,9 @@
 import { openSheet, closeSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { formatList, t } from '../i18n/index.ts';
-import { invite, type InviteResult } from './acquaintances.ts';
-import { Link } from './link.tsx';
-import { peoplePickerSheet } from './people-picker.tsx';
+import { invite, type InviteResult } from '../store/acquaintances.ts';
+import { Link } from '../components/join-link.tsx';
+import { peoplePickerSheet } from '../components/people-picker.tsx';
 
 /** inviteSheet returns a picker for users to invite. `there` lists the existing members. */
 export const inviteSheet = (conversation: number, there: readonly string[], open: boolean) =>

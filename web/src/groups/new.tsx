@@ -2,9 +2,9 @@
 
 import { useSignal, type Signal } from '@preact/signals';
 import { call, connected, type KithError } from '../api/socket.ts';
-import { isSpambot, SpambotRow } from '../sanctions/spambot.tsx';
-import { openDirect, openSoon } from '../dialogs/direct.ts';
-import { deviceState } from '../encryption/state.ts';
+import { isSpambot, SpambotRow } from '../components/spambot.tsx';
+import { openDirect, openSoon } from '../store/directs.ts';
+import { deviceState } from '../store/encryption.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -14,10 +14,10 @@ import { navigate, toChat } from '../route.ts';
 import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { commonGroups, invite } from './acquaintances.ts';
+import { commonGroups, invite } from '../store/acquaintances.ts';
 import { showInviteResult } from './invite.tsx';
-import { parseGroupLink } from './link.tsx';
-import { PeoplePicker } from './people-picker.tsx';
+import { parseGroupLink } from '../components/join-link.tsx';
+import { PeoplePicker } from '../components/people-picker.tsx';
 import { usePhotoField } from './photo-field.tsx';
 
 /** NewChat starts with the people picker, or with the form for a new group if `group` is set. */

@@ -5,7 +5,7 @@ import { useLayoutEffect } from 'preact/hooks';
 import type { GetGroupResponse } from '@kith/sdk/types';
 import { useObjectUrl } from '../files/common.tsx';
 import { CropForm, decodeImage } from '../files/crop.tsx';
-import { openFilePicker } from '../files/picker.ts';
+import { openFilePicker } from '../components/file-picker.ts';
 import { enqueueWithFiles } from '../files/send.ts';
 import { strings as fileStrings } from '../files/strings.ts';
 import { enqueue } from '../store/outbox.ts';

@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { subscribePresence } from '../profiles/presence.ts';
+import { subscribePresence } from '../store/presence.ts';
 import { isSaved, isService, type Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { dialog, me, person } from '../store/state.ts';

@@ -7,7 +7,7 @@ import { Skeleton } from '../ui/skeleton.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { formatFutureTime, formatShortTime, t } from '../i18n/index.ts';
-import { usePages } from './pagination.ts';
+import { usePages } from '../store/pagination.ts';
 import { strings } from './strings.ts';
 
 export function RemovedMembers({ conversation: conversation_id }: { conversation: number }) {

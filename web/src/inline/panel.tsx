@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import type { BotInfo } from '@kith/sdk/types';
-import { inlineQueryPattern } from '../messages/drafts.ts';
+import { inlineQueryPattern } from '../store/drafts.ts';
 import { botUsername } from '../store/dialog.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Results } from './results.tsx';

@@ -6,7 +6,7 @@ import { httpCall } from '../api/http.ts';
 import type { BotInfo, InlineQueryResponse, InlineResult } from '@kith/sdk/types';
 import { takeReply } from '../files/send.ts';
 import { t } from '../i18n/index.ts';
-import { draftIn, saveDraft, setDraft } from '../messages/drafts.ts';
+import { draftIn, saveDraft, setDraft } from '../store/drafts.ts';
 import { navigate, toChat } from '../route.ts';
 import { lastSeq } from '@kith/sdk/log';
 import { enqueue, lastError } from '../store/outbox.ts';

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import type { ListInlineBotsResponse } from '@kith/sdk/types';
-import { setDraft } from '../messages/drafts.ts';
+import { setDraft } from '../store/drafts.ts';
 import { enqueue } from '../store/outbox.ts';
 
 /** useInlineBots fetches the allowed and frequent bots. `list` is undefined until they have loaded. */

@@ -7,12 +7,12 @@ import type { ConsentEntry, ConsentItem } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import { encountersPurpose, nearbyEnabled, purpose as nearby } from '../nearby/state.ts';
-import { isMinor } from '../people/minor.ts';
+import { encountersPurpose, nearbyEnabled, purpose as nearby } from '../store/nearby.ts';
+import { isMinor } from '../store/age.ts';
 import { fetchAllPages } from '../store/resource.ts';
 import { formatDateTime } from '../i18n/index.ts';
-import { consents } from './consent-state.ts';
-import { askCrossBorder, confirmTransfer, crossBorderPurpose } from './cross-border.ts';
+import { consents } from '../store/consents.ts';
+import { askCrossBorder, confirmTransfer, crossBorderPurpose } from '../components/loaders/cross-border.ts';
 import { strings } from './strings.ts';
 
 /**

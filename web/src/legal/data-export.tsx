@@ -6,15 +6,15 @@ import type { GetExportResponse, ExportTimes } from '@kith/sdk/types';
 import { httpCall } from '../api/http.ts';
 import { connected } from '../api/socket.ts';
 import { inPortal, randomId } from '../api/session.ts';
-import { openFilePicker } from '../files/picker.ts';
+import { openFilePicker } from '../components/file-picker.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
-import { dismissExportWarning, exportState } from '../profiles/export-state.ts';
+import { dismissExportWarning, exportState } from './export-state.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { serverNow, toDeviceDelay } from '../store/time.ts';
 import { formatBytes, formatDateTime, t } from '../i18n/index.ts';
 import { DeleteAccount } from './delete-account.tsx';
-import { downloadOwnExport } from './download.ts';
+import { downloadOwnExport } from '../api/download.ts';
 import { strings } from './strings.ts';
 
 const stop = () => exportState.does('Accounts.StopExport', {});

@@ -9,7 +9,7 @@ import { clearSession, inPortal } from '../api/session.ts';
 import type { DeletionPolicyResponse } from '@kith/sdk/types';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
-import { deletedRoute } from '../profiles/close-codes.ts';
+import { deletedRoute } from '../accounts/close-codes.ts';
 import { stopPush } from '../push/entry.ts';
 import { erase } from '../store/persist.ts';
 import { me, person } from '../store/state.ts';

@@ -11,7 +11,7 @@ import { enqueue, lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { formatDateTime, t } from '../i18n/index.ts';
-import { age } from '../people/minor.ts';
+import { age } from '../store/age.ts';
 import { WardPurposes } from './consents.tsx';
 import { strings } from './strings.ts';
 

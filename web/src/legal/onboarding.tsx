@@ -7,7 +7,7 @@ import { httpCall } from '../api/http.ts';
 import type { KithError } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
 import type { GetTermsResponse } from '@kith/sdk/types';
-import { signOut } from '../profiles/storage.tsx';
+import { signOut } from '../settings/storage.tsx';
 import { language, formatDateTime, t } from '../i18n/index.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { DataExportOverHttp } from './data-export.tsx';
@@ -84,7 +84,7 @@ export function RequiredSteps() {
         <>
           <h1>{strings.suspended}</h1>
           <Lazy
-            load={() => import('../sanctions/status.tsx')}
+            load={() => import('../help/account-status.tsx')}
             what="SuspendedAccount"
             props={{ onReinstated: () => go(Promise.resolve()) }}
           />
@@ -116,7 +116,7 @@ export function RequiredSteps() {
         <>
           <h1>{strings.tooYoung}</h1>
           <p class="soft">{step.until > 0 && strings.askAgain(formatDateTime(step.until))}</p>
-          <Lazy load={() => import('../cases/help.tsx')} what="Help" props={{}} />
+          <Lazy load={() => import('../help/help.tsx')} what="Help" props={{}} />
           {runBy}
         </>
       )}

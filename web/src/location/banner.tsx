@@ -82,7 +82,7 @@ function nameable(conversation: number) {
   return chat?.settings?.hidden ? undefined : chat;
 }
 
-const openRule = async () => openSheet((await import('../people/privacy.tsx')).ruleSheet('SEE_LIVE'));
+const openRule = async () => openSheet((await import('../settings/privacy.tsx')).ruleSheet('SEE_LIVE'));
 
 /**
  * came is the latest proximity alert. It is shown until the user dismisses it or either live location

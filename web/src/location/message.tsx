@@ -9,7 +9,7 @@ import { tiles } from '../map/tiles.ts';
 import { PointMap } from '../map/view.tsx';
 import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
-import { truncate } from '../messages/preview.ts';
+import { truncate } from '../components/text/preview.ts';
 import { Select, Rows } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { me, nameOf, person } from '../store/state.ts';

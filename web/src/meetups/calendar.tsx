@@ -4,11 +4,11 @@
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { call, connected, type KithError } from '../api/socket.ts';
-import { Copy } from '../groups/link.tsx';
+import { Copy } from '../components/join-link.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';
-import { useQuery } from '../tribes/queries.ts';
+import { useQuery } from '../store/queries.ts';
 import { errorMessage } from '../tribes/common.tsx';
 import { strings } from './strings.ts';
 

@@ -8,11 +8,11 @@ import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { serverNow } from '../store/time.ts';
 import { cachedFormatter, t } from '../i18n/index.ts';
-import { unhidden } from '../tribes/activity.ts';
-import { useQuery, usePagedQuery } from '../tribes/queries.ts';
+import { unhidden } from '../store/tribe-activity.ts';
+import { useQuery, usePagedQuery } from '../store/queries.ts';
 import { EmptyState, type Rights } from '../tribes/common.tsx';
 import { NextMeetup } from './card.tsx';
-import { affectsMeetup } from './upcoming.ts';
+import { affectsMeetup } from '../store/upcoming-meetups.ts';
 import { MeetupRow, isOver, keyOf } from './row.tsx';
 import { strings } from './strings.ts';
 

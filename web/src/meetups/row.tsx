@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 import type { MeetupItem } from '@kith/sdk/types';
 import { toDeviceDelay, serverNow } from '../store/time.ts';
 import { cachedFormatter } from '../i18n/index.ts';
-import { toDate } from './upcoming.ts';
+import { toDate } from '../store/upcoming-meetups.ts';
 import { formatStart, day, minute, formatRange } from './times.ts';
 import { strings } from './strings.ts';
 import './meetups.css';

@@ -7,21 +7,27 @@ import { without } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
-import { openRemind } from '../catchup/entry.ts';
-import { captionOf } from '../files/content.ts';
-import { isSecret } from '../encryption/state.ts';
-import { reportMessage } from '../cases/open.ts';
+import { openRemind } from '../components/loaders/catchup.ts';
+import { captionOf } from '../store/message-content.ts';
+import { isSecret } from '../store/encryption.ts';
+import { reportMessage } from '../components/loaders/cases.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeMenu, openMenu, type MenuItem } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import { openPerson } from '../profiles/open.tsx';
+import { openPerson } from '../components/loaders/profiles.tsx';
 import { t } from '../i18n/index.ts';
-import { isRequested, isTranscribable, isTranslatable, loadTranslationView, requestKey } from '../translate/state.ts';
+import {
+  isRequested,
+  isTranscribable,
+  isTranslatable,
+  loadTranslationView,
+  requestKey,
+} from '../components/loaders/translate.ts';
 import { toggleSelected } from './selection.ts';
 import { replyTo, edit, editable } from './composer.tsx';
 import { pickEmoji } from './pick-emoji.ts';
 import { forwardable, openForward } from './forward.ts';
-import { revocable } from './limits.ts';
+import { revocable } from '../store/message-limits.ts';
 import { isPinned, setPinned } from './pins.tsx';
 import { isOver, isPoll, pollState } from './polls.ts';
 import { hasReactions, react } from './reactions.tsx';

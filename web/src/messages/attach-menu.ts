@@ -2,7 +2,7 @@
 
 import { h } from 'preact';
 import type { Dialog } from '../store/dialog.ts';
-import { pickFiles } from '../files/picker.ts';
+import { pickFiles } from '../components/file-picker.ts';
 import { pickSticker } from '../stickers/entry.tsx';
 import { isEncrypted } from '../store/encrypted.ts';
 import { menuPosition, openMenu } from '../ui/menu.tsx';

@@ -3,39 +3,39 @@
 import { mayBeSent } from '@kith/sdk/core';
 import { connected as online } from '../api/socket.ts';
 import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
-import { loadChatScreens } from '../encryption/entry.tsx';
+import { loadChatScreens } from '../components/loaders/encryption.tsx';
 import { botUsername, hasPosts, isService, type Dialog } from '../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
 import { find } from '@kith/sdk/log';
 import { resend, discard, pending, uploading, type OutboxItem } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
-import { answersModule } from '../assistant/entry.tsx';
-import { commandSender } from '../bots/entry.ts';
-import { loadChatCalls } from '../calls/entry.ts';
+import { answersModule } from '../components/loaders/assistant.tsx';
+import { commandSender } from '../components/loaders/bots.ts';
+import { loadChatCalls } from '../components/loaders/calls.ts';
 import { LinkCard } from '../cards/link-card.tsx';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
-import { captionOf, refOf } from '../files/content.ts';
+import { captionOf, refOf } from '../store/message-content.ts';
 import { AttachmentFrame, frameOf } from '../files/frame.tsx';
-import { Views } from '../groups/views.tsx';
+import { Views } from './views.tsx';
 import { StickerFrame, stickerOf } from '../stickers/entry.tsx';
 import { hue, isBundledImage } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { UserBadge } from '../ui/badge.tsx';
 import { openMenu } from '../ui/menu.tsx';
-import { openPerson } from '../profiles/open.tsx';
+import { openPerson } from '../components/loaders/profiles.tsx';
 import { toChat } from '../route.ts';
 import { formatTime, formatDateTime, t } from '../i18n/index.ts';
-import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../components/loaders/translate.ts';
 import { messageMenu } from './actions.tsx';
 import { selectionHandlers } from './selection.ts';
-import { IsolatedText, PreviewText } from './bidi.tsx';
-import { previewText } from './preview.ts';
+import { IsolatedText, PreviewText } from '../components/text/bidi.tsx';
+import { previewText } from '../components/text/preview.ts';
 import { asMessage, Poll } from './poll.tsx';
 import { isPoll } from './polls.ts';
 import { Reactions } from './reactions.tsx';
-import { hostOf, maskSpoilers } from './spans.ts';
-import { MessageText, type TextActions } from './message-text.tsx';
+import { hostOf, maskSpoilers } from '../components/text/spans.ts';
+import { MessageText, type TextActions } from '../components/text/message-text.tsx';
 
 interface BubbleProps {
   dialog: Dialog;
@@ -126,7 +126,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       ) : body.content.invoice || body.content.payment_receipt ? (
         <div class="located">
           <Lazy
-            load={() => import('../payments/message.tsx')}
+            load={() => import('../bots/payment-message.tsx')}
             what="PaymentMessage"
             props={{ dialog: d, message }}
             quiet

@@ -12,8 +12,8 @@ import { applyEvent, find, isMessage, lastSeq, type Message } from '@kith/sdk/lo
 import { enqueue } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
-import { takesCaption, textOf, withCaption } from '../files/content.ts';
-import { useFileDrop } from '../files/picker.ts';
+import { takesCaption, textOf, withCaption } from '../store/message-content.ts';
+import { useFileDrop } from '../components/file-picker.ts';
 import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
 import { StickerButton } from '../stickers/entry.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -21,16 +21,24 @@ import { focusComposer } from '../ui/keyboard.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { t } from '../i18n/index.ts';
 import { attachMenu } from './attach-menu.ts';
-import { setDraft, draftIn, saveDraft, inlineQueryPattern, maxTextLength } from './drafts.ts';
+import { setDraft, draftIn, saveDraft, inlineQueryPattern, maxTextLength } from '../store/drafts.ts';
 import { pickEmoji } from './pick-emoji.ts';
-import { PreviewText } from './bidi.tsx';
-import { asText, sameText, splitIntoMessages, replace, trimmed, applyInput, type RichText } from './entities.ts';
-import { awaitsMarkdown, draftLinks, loadMarkdown, markdown } from './load-markdown.ts';
-import { useTextTools } from './text-tools.tsx';
+import { PreviewText } from '../components/text/bidi.tsx';
+import {
+  asText,
+  sameText,
+  splitIntoMessages,
+  replace,
+  trimmed,
+  applyInput,
+  type RichText,
+} from '../components/text/entities.ts';
+import { awaitsMarkdown, draftLinks, loadMarkdown, markdown } from '../components/text/load-markdown.ts';
+import { useTextTools } from '../components/text/text-tools.tsx';
 import { useMentions } from './mentions.tsx';
 import { sendMenu, sendLater, type SendOptions } from './schedule.ts';
 import { useSlowMode } from './slow-mode.ts';
-import { stillEditable } from './limits.ts';
+import { stillEditable } from '../store/message-limits.ts';
 import { isPoll } from './polls.ts';
 
 interface ComposerState extends RichText {

@@ -11,7 +11,7 @@ import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import { foldName, wordsOf } from '../i18n/search.ts';
-import { mentionQuery, insertMention, type RichText } from './entities.ts';
+import { mentionQuery, insertMention, type RichText } from '../components/text/entities.ts';
 
 /** Maximum number of members to load for autocomplete. Larger groups load a few, and are searched. */
 const most = 500;

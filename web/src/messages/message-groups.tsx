@@ -4,19 +4,19 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { GroupActivity } from '@kith/sdk/types';
-import { loadBotStart } from '../bots/entry.ts';
-import { loadChatScreens } from '../encryption/entry.tsx';
+import { loadBotStart } from '../components/loaders/bots.ts';
+import { loadChatScreens } from '../components/loaders/encryption.tsx';
 import { hasPosts, isBot, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '@kith/sdk/log';
 import type { OutboxItem } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { openMissed } from '../catchup/entry.ts';
+import { openMissed } from '../components/loaders/catchup.ts';
 import { readThrough, wasRead } from '../dialogs/list.tsx';
-import { isGroupOrChannel } from '../groups/activity.ts';
+import { isGroupOrChannel } from './activity.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { openPerson } from '../profiles/open.tsx';
+import { openPerson } from '../components/loaders/profiles.tsx';
 import { formatDate, sameDay, t } from '../i18n/index.ts';
 import { Bubble, UnsentMessage } from './bubble.tsx';
 

@@ -11,7 +11,7 @@ import { t } from '../i18n/index.ts';
 export async function pickEmoji(event: Event, choose: (emoji: string) => void, field?: HTMLElement) {
   const at = menuPosition(event);
   closeMenu();
-  const { Picker, prepare } = await import('./emoji/picker.tsx');
+  const { Picker, prepare } = await import('../components/emoji/picker.tsx');
   await prepare();
   openMenu(
     at,

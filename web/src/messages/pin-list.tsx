@@ -10,7 +10,7 @@ import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { formatShortTime, t } from '../i18n/index.ts';
 import { may } from './actions.tsx';
-import { PreviewText } from './bidi.tsx';
+import { PreviewText } from '../components/text/bidi.tsx';
 import { pins, setPinned } from './pins.tsx';
 
 export function Pins({ conversation }: { conversation: number }) {

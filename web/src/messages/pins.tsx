@@ -13,7 +13,7 @@ import { Icon } from '../ui/icons.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { t } from '../i18n/index.ts';
-import { PreviewText } from './bidi.tsx';
+import { PreviewText } from '../components/text/bidi.tsx';
 
 const known = new Map<number, Signal<readonly PinItem[]>>();
 

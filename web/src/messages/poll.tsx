@@ -9,10 +9,10 @@ import { me } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { formatFutureTime, formatDateTime, formatNumber, t } from '../i18n/index.ts';
 import { isAdmin } from './actions.tsx';
-import { pollOf } from './preview.ts';
+import { pollOf } from '../components/text/preview.ts';
 import { fetchPolls, toggleOption, isOver, optionsIn, pollState, vote } from './polls.ts';
 import { openParticipants } from './open-participants.ts';
-import { MessageText } from './message-text.tsx';
+import { MessageText } from '../components/text/message-text.tsx';
 
 export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message }) {
   const conversation = d.conversation_id!;

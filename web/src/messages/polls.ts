@@ -8,7 +8,7 @@ import type { Message } from '@kith/sdk/log';
 import { pending, enqueue } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
-import { pollOf } from './preview.ts';
+import { pollOf } from '../components/text/preview.ts';
 
 /** Polls by seq. Null means that the message is marked as a poll, but the server has no such poll. */
 const polls = perConversation<ReadonlyMap<number, PollItem | null>>(new Map());

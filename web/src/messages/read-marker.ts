@@ -2,7 +2,7 @@
 
 import { createReadMarkers } from '@kith/sdk/core';
 import { core } from '../api/core.ts';
-import { refreshViewCounts } from '../groups/views.tsx';
+import { refreshViewCounts } from './views.tsx';
 import { storageKey } from '../store/persist.ts';
 
 const move = createReadMarkers(core, refreshViewCounts);

@@ -12,11 +12,11 @@ import { openMenu, type MenuPosition } from '../ui/menu.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { formatFutureTime, t } from '../i18n/index.ts';
-import { PreviewText } from './bidi.tsx';
+import { PreviewText } from '../components/text/bidi.tsx';
 import { fetchScheduled, scheduledIn, type SendChoices, type Submit } from './schedule.ts';
-import { asText, applyInput } from './entities.ts';
-import { parseMarkdown, toMarkdown } from './markdown.ts';
-import { useTextTools } from './text-tools.tsx';
+import { asText, applyInput } from '../components/text/entities.ts';
+import { parseMarkdown, toMarkdown } from '../components/text/markdown.ts';
+import { useTextTools } from '../components/text/text-tools.tsx';
 import { timePresets } from './time-presets.ts';
 
 export const showScheduled = (conversation: number) => openSheet(() => <ScheduledList conversation={conversation} />);

@@ -6,8 +6,8 @@ import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { authorOf } from '../dialogs/list.tsx';
-import { captionOf } from '../files/content.ts';
-import { isSecret } from '../encryption/state.ts';
+import { captionOf } from '../store/message-content.ts';
+import { isSecret } from '../store/encryption.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
@@ -15,7 +15,7 @@ import { t } from '../i18n/index.ts';
 import { remove } from './actions.tsx';
 import { clearSelection } from './selection.ts';
 import { forwardable, openForward } from './forward.ts';
-import { revocable } from './limits.ts';
+import { revocable } from '../store/message-limits.ts';
 
 export function SelectionBar({ dialog: d, messages }: { dialog: Dialog; messages: readonly Message[] }) {
   const conversation = d.conversation_id!;

@@ -1,13 +1,13 @@
 // Turns a name that was typed or pasted after an @ into a mention, as if it had been chosen from the suggestions.
 
 import type { Content, TextEntity } from '@kith/sdk/types';
-import { textOf, withCaption } from '../files/content.ts';
+import { textOf, withCaption } from '../store/message-content.ts';
 import { botUsername, isBot } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { dialog, knownPeople, me, person, type Person } from '../store/state.ts';
 import { fetchProfiles } from '../store/sync.ts';
 import { hasMentions, isSearched, loadMembers, mayMentionAll, seek, usernameOf } from './mentions.tsx';
-import { findTypedMentions } from './spans.ts';
+import { findTypedMentions } from '../components/text/spans.ts';
 
 /** Limits the typed names in a message, because each can need a lookup. */
 const maxNames = 10;

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { call, type KithError } from '../api/socket.ts';
 import type { NearbyFilters } from '@kith/sdk/types';
 import { t } from '../i18n/index.ts';
-import { genderOf } from '../profiles/gender.ts';
+import { genderOf } from '../i18n/gender.ts';
 import { userResource } from '../store/resource.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Select, Switch } from '../ui/rows.tsx';

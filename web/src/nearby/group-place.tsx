@@ -14,7 +14,7 @@ import { onEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 import { formatFutureTime, formatDuration, t } from '../i18n/index.ts';
 import { position } from './locate.ts';
-import { nearbyEnabled } from './state.ts';
+import { nearbyEnabled } from '../store/nearby.ts';
 import { parsePoint, formatPoint } from './spots.ts';
 import { strings } from './strings.ts';
 

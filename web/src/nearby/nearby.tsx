@@ -18,7 +18,7 @@ import { hide, locationError } from './locate.ts';
 import { AreaMap } from './map.tsx';
 import { Encounters } from './encounters.tsx';
 import './nearby.css';
-import { hiding, nearby } from './state.ts';
+import { hiding, nearby } from '../store/nearby.ts';
 import { PlaceList, Places, useNearbyPlaces } from './places.tsx';
 import { PrivatePlaces } from './private/private.tsx';
 import { busy, show, showAgain, showFor, locationErrorMessage } from './visibility.tsx';

@@ -8,7 +8,7 @@ import { lastError } from '../store/outbox.ts';
 import { toDeviceDelay } from '../store/time.ts';
 import { route } from '../route.ts';
 import { setLocationError, hide, locate, permission, sendCell, locationError } from './locate.ts';
-import { loadLocalState, reporting } from './state.ts';
+import { loadLocalState, reporting } from '../store/nearby.ts';
 
 /**
  * between is the interval between fixes, in ms of server time. It matches the server's shortest update

@@ -7,7 +7,7 @@ import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { serverNow } from '../store/time.ts';
 import { t } from '../i18n/index.ts';
 import { setLocationError, locate, sendCell, locationError } from './locate.ts';
-import { hiding, nearby, purpose } from './state.ts';
+import { hiding, nearby, purpose } from '../store/nearby.ts';
 import { strings } from './strings.ts';
 
 /** The consent version that the on-screen text describes. */

@@ -11,7 +11,7 @@ import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { DetailFields } from './details.tsx';
 import { Footer, withPlus } from './fields.tsx';
 import { useAction, usePolling } from './hooks.ts';
-import { formatMoney, totalOf } from './money.ts';
+import { formatMoney, totalOf } from '../i18n/money.ts';
 import { OrderStatus } from './status.tsx';
 import { strings } from './strings.ts';
 

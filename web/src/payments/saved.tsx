@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { SavedPaymentDataResponse } from '@kith/sdk/types';
 import { t } from '../i18n/index.ts';
-import { premium } from '../premium/state.ts';
+import { premium } from '../store/premium.ts';
 import { botUsername } from '../store/dialog.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';

@@ -2,9 +2,9 @@
 
 import { signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import { directWith } from '../dialogs/direct.ts';
-import { canStartSecretChat, loadSecretActions } from '../encryption/entry.tsx';
-import { trust } from '../encryption/state.ts';
+import { directWith } from '../store/directs.ts';
+import { canStartSecretChat, loadSecretActions } from '../components/loaders/encryption.tsx';
+import { trust } from '../store/encryption.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
@@ -15,8 +15,8 @@ import { enqueue } from '../store/outbox.ts';
 import { updateDialog, updatePeople, nameOf, person } from '../store/state.ts';
 import { scheduleSync } from '../store/sync.ts';
 import { t } from '../i18n/index.ts';
-import { ReportRow } from '../cases/report-row.tsx';
-import { sharedChatWith } from '../profiles/presence.ts';
+import { ReportRow } from '../components/report-row.tsx';
+import { sharedChatWith } from '../store/presence.ts';
 import { FollowButton } from './follow-button.tsx';
 import { Friendship } from './friendship.tsx';
 import { strings } from './strings.ts';

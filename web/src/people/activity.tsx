@@ -10,7 +10,7 @@ import { Icon } from '../ui/icons.tsx';
 import { rovingTabIndex } from '../ui/keyboard.ts';
 import { openSheet } from '../ui/sheet.tsx';
 import { FollowRequests } from './followers.tsx';
-import { personNotices } from './notices.ts';
+import { personNotices } from '../store/person-notices.ts';
 import { strings } from './strings.ts';
 
 /** Activity lists the notices about the people who match a search, and marks all notices as read. */

@@ -7,7 +7,7 @@ import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, Sheet } from '../ui/sheet.tsx';
 import { toPerson } from '../route.ts';
 import { nameOf, person } from '../store/state.ts';
-import { consents } from '../legal/consent-state.ts';
+import { consents } from '../store/consents.ts';
 import { contacts } from './contacts.ts';
 import { bookOf, parseVCards, maxCards, cleanName, type Book, type Card } from './vcard.ts';
 import { strings } from './strings.ts';

@@ -1,7 +1,7 @@
 // The list of blocked users. Users are not notified when they are blocked.
 
 import type { BlockedPerson } from '@kith/sdk/types';
-import { peoplePickerSheet } from '../groups/people-picker.tsx';
+import { peoplePickerSheet } from '../components/people-picker.tsx';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { moveFocus } from '../ui/keyboard.ts';

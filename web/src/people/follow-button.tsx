@@ -3,13 +3,13 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import { commonGroups } from '../groups/acquaintances.ts';
+import { commonGroups } from '../store/acquaintances.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet } from '../ui/sheet.tsx';
 import { navigate, route, toChat, toTribe } from '../route.ts';
 import { enqueue } from '../store/outbox.ts';
 import { scheduleSync } from '../store/sync.ts';
-import { pageOf } from './follows.ts';
+import { pageOf } from '../store/follows.ts';
 import { strings } from './strings.ts';
 
 export function FollowButton({ id }: { id: string }) {

@@ -2,19 +2,19 @@
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import { commonGroups } from '../groups/acquaintances.ts';
-import { usePages } from '../groups/pagination.ts';
+import { commonGroups } from '../store/acquaintances.ts';
+import { usePages } from '../store/pagination.ts';
 import { moveFocus } from '../ui/keyboard.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import { openPerson } from '../profiles/open.tsx';
+import { openPerson } from '../components/loaders/profiles.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
 import { formatNumber, t } from '../i18n/index.ts';
-import { recordAccepted } from './requesters.ts';
-import { openOwnPage, followRequests } from './follows.ts';
+import { recordAccepted } from '../store/requesters.ts';
+import { openOwnPage, followRequests } from '../store/follows.ts';
 import { strings } from './strings.ts';
 
 type ListKind = 'Followers' | 'Followed';

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import type { KithError } from '../api/socket.ts';
 import type { FriendQuestion } from '@kith/sdk/types';
-import { openFilePicker } from '../files/picker.ts';
+import { openFilePicker } from '../components/file-picker.ts';
 import { enqueueWithFiles, type AddFile } from '../files/send.ts';
 import { lastError } from '../store/outbox.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -7,7 +7,7 @@ import { lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
 import { friendPolicyOf } from './friends.ts';
-import { pendingFriends } from './pending-friends.ts';
+import { pendingFriends } from '../store/pending-friends.ts';
 import { QuestionImage } from './question-image.tsx';
 import { strings } from './strings.ts';
 

@@ -4,7 +4,7 @@ import { computed } from '@preact/signals';
 import type { Friend, FriendRulesResponse, FriendRulesRule } from '@kith/sdk/types';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { updatePeople, me } from '../store/state.ts';
-import { pendingFriends } from './pending-friends.ts';
+import { pendingFriends } from '../store/pending-friends.ts';
 
 /** applyAction optimistically applies a pending action to the friend list. */
 function applyAction(there: readonly Friend[], { method, request }: Action): readonly Friend[] {

@@ -8,7 +8,7 @@ import { hasInteracted } from '../ui/clickjacking.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
 import { accept, decline, remove, friendPolicy, withdraw } from './friends.ts';
-import { pendingFriends } from './pending-friends.ts';
+import { pendingFriends } from '../store/pending-friends.ts';
 import { Tags } from './tags.tsx';
 import { strings } from './strings.ts';
 

@@ -16,7 +16,7 @@ import { openSheet } from '../ui/sheet.tsx';
 import { AddressBook } from './address-book.tsx';
 import { contacts } from './contacts.ts';
 import { rankInvitable } from './invitable.ts';
-import { fetchPersonalLink } from './personal-link.ts';
+import { fetchPersonalLink } from '../start/personal-link.ts';
 import { strings } from './strings.ts';
 
 /** Only this many contacts are rendered. The search field finds the others. */

@@ -2,13 +2,13 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import type { SetPrivacyExceptionRequestRule, PrivacyException } from '@kith/sdk/types';
-import { peoplePickerSheet } from '../groups/people-picker.tsx';
+import { peoplePickerSheet } from '../components/people-picker.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Radio } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { isUnder16 } from './minor.ts';
+import { isUnder16 } from '../store/age.ts';
 import { audiences, setAudience, ruleFor, rules, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
 

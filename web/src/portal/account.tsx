@@ -3,9 +3,9 @@
 import { httpCall } from '../api/http.ts';
 import { connected } from '../api/socket.ts';
 import type { Developer } from '@kith/sdk/types';
-import { ownCredentials } from '../accounts/state.ts';
+import { ownCredentials } from '../store/credentials.ts';
 import { language, languages, setLanguage, t, type Language } from '../i18n/index.ts';
-import { setTheme, theme, type Theme } from '../profiles/appearance.ts';
+import { setTheme, theme, type Theme } from '../ui/appearance.ts';
 import { Icon, Logo } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { RowLabel, Rows, Select } from '../ui/rows.tsx';
@@ -14,7 +14,7 @@ import { Field, Form, PageHeader, showSheet, Warning } from './components.tsx';
 import { command, path } from './state.ts';
 import { strings } from './strings.ts';
 
-export const signOut = () => void import('../profiles/storage.tsx').then((m) => m.signOut());
+export const signOut = () => void import('../settings/storage.tsx').then((m) => m.signOut());
 
 const languageOptions = Object.entries(languages) as [Language, string][];
 
@@ -22,7 +22,7 @@ export function Landing() {
   document.title = strings.title;
   return (
     <div class="portal-landing">
-      <Lazy load={() => import('../profiles/sign-in.tsx')} what="SignIn" props={{ heading: strings.title }} />
+      <Lazy load={() => import('../accounts/sign-in.tsx')} what="SignIn" props={{ heading: strings.title }} />
       <aside>
         <h2>{strings.headline}</h2>
         <ul>
@@ -105,7 +105,7 @@ export function Account({ developer }: { developer: Developer }) {
       <div class="sheet">
         {tab === 'profile' && <Profile developer={developer} />}
         {tab === 'security' && <Lazy load={() => import('../accounts/security.tsx')} what="Security" />}
-        {tab === 'devices' && <Lazy load={() => import('../profiles/devices.tsx')} what="Devices" />}
+        {tab === 'devices' && <Lazy load={() => import('../accounts/devices.tsx')} what="Devices" />}
         {tab === 'terms' && <Lazy load={() => import('../legal/terms.tsx')} what="Terms" />}
       </div>
     </>

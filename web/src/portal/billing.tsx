@@ -2,7 +2,7 @@
 
 import { useEffect } from 'preact/hooks';
 import type { AppItem, AppPlan } from '@kith/sdk/types';
-import { formatMoney } from '../payments/money.ts';
+import { formatMoney } from '../i18n/money.ts';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { ActionButton, Empty, PageHeader, showError } from './components.tsx';

@@ -5,12 +5,12 @@ import { useEffect } from 'preact/hooks';
 import { session } from '../api/session.ts';
 import { closeCode, connected } from '../api/socket.ts';
 import type { AppItem, AppPlan, ListAppsResponse } from '@kith/sdk/types';
-import { Toast } from '../banner.tsx';
+import { Toast } from '../components/banner.tsx';
 import { unreadCases } from '../cases/state.ts';
 import { language, t } from '../i18n/index.ts';
 import { navigate } from '../route.ts';
 import { me } from '../store/state.ts';
-import { startSession } from '../start-session.ts';
+import { startSession } from '../accounts/start-session.ts';
 import { guardFirstClick } from '../ui/clickjacking.ts';
 import { Icon, Logo, type IconName } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
@@ -82,7 +82,7 @@ function Section({ list }: { list: ListAppsResponse }) {
   return (
     <>
       <PageHeader title={strings.support} />
-      <Lazy load={() => import('../cases/help.tsx')} what="Help" />
+      <Lazy load={() => import('../help/help.tsx')} what="Help" />
     </>
   );
 }

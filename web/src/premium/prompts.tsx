@@ -6,7 +6,7 @@ import { formatBytes, formatNumber } from '../i18n/index.ts';
 import { toSettings } from '../route.ts';
 import { lastError } from '../store/outbox.ts';
 import { closeSheet, confirm } from '../ui/sheet.tsx';
-import { premium } from './state.ts';
+import { premium } from '../store/premium.ts';
 import { strings } from './strings.ts';
 
 const limitsByReason: Record<string, string> = {

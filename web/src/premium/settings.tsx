@@ -5,14 +5,14 @@ import { useEffect } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
 import type { GetPremiumResponse } from '@kith/sdk/types';
 import { cachedFormatter, t } from '../i18n/index.ts';
-import { formatMoney } from '../payments/money.ts';
+import { formatMoney } from '../i18n/money.ts';
 import { lastError } from '../store/outbox.ts';
-import { purposes } from '../translate/state.ts';
+import { purposes } from '../components/loaders/translate.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { formatLimit } from './prompts.tsx';
-import { premium } from './state.ts';
+import { premium } from '../store/premium.ts';
 import { strings } from './strings.ts';
 
 /** billingTimeout (ms) exceeds the server's wait for the payment provider. */

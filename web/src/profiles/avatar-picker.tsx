@@ -1,6 +1,6 @@
 // The sheet for uploading a profile photo or choosing a built-in illustration.
 
-import { openFilePicker } from '../files/picker.ts';
+import { openFilePicker } from '../components/file-picker.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';

@@ -12,7 +12,7 @@ import { outbox, enqueue, lastError } from '../store/outbox.ts';
 import { updatePeople, me, person } from '../store/state.ts';
 import { fetchProfiles } from '../store/sync.ts';
 import { t } from '../i18n/index.ts';
-import { normalizeGender, genderOf, genderSuggestions } from './gender.ts';
+import { normalizeGender, genderOf, genderSuggestions } from '../i18n/gender.ts';
 import { AvatarPicker } from './avatar-picker.tsx';
 import { updateProfile } from './update.ts';
 import { ShareLinkRow } from '../start/share-link.tsx';

@@ -3,8 +3,8 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected, type KithError } from '../api/socket.ts';
-import { loadBotStart } from '../bots/entry.ts';
-import { isSpambot } from '../sanctions/spambot.tsx';
+import { loadBotStart } from '../components/loaders/bots.ts';
+import { isSpambot } from '../components/spambot.tsx';
 import { toChat, toPerson, toSettings } from '../route.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';

@@ -4,8 +4,8 @@
 import { effect, untracked } from '@preact/signals';
 import type { Message } from '@kith/sdk/log';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
-import { isSecret } from '../encryption/state.ts';
-import { previewText } from '../messages/preview.ts';
+import { isSecret } from '../store/encryption.ts';
+import { previewText } from '../components/text/preview.ts';
 import { navigate, route, toChat } from '../route.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import { dialogs, me, person } from '../store/state.ts';

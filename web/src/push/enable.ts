@@ -3,8 +3,8 @@
 
 import { batch, computed, signal } from '@preact/signals';
 import { KithError } from '../api/socket.ts';
-import { consents } from '../legal/consent-state.ts';
-import { confirmTransfer } from '../legal/cross-border.ts';
+import { consents } from '../store/consents.ts';
+import { confirmTransfer } from '../components/loaders/cross-border.ts';
 import { enqueue } from '../store/outbox.ts';
 import {
   changePushSettings,

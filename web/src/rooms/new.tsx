@@ -4,7 +4,7 @@
 import { useSignal } from '@preact/signals';
 import { call, connected, type KithError } from '../api/socket.ts';
 import type { GetRoomResponse } from '@kith/sdk/types';
-import { usePages } from '../groups/pagination.ts';
+import { usePages } from '../store/pagination.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { navigate, toChat } from '../route.ts';

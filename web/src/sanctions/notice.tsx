@@ -7,7 +7,7 @@ import { route, toSettings } from '../route.ts';
 import { autosave, load } from '../store/persist.ts';
 import { serverNow } from '../store/time.ts';
 import { Icon } from '../ui/icons.tsx';
-import { isLimited, ownSanctions } from './state.ts';
+import { isLimited, ownSanctions } from '../store/sanctions.ts';
 import { strings } from './strings.ts';
 import './sanctions.css';
 

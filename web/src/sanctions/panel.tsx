@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { CasePanelProps } from '../cases/types.ts';
 import { t } from '../i18n/index.ts';
-import { usePagedQuery } from '../tribes/queries.ts';
+import { usePagedQuery } from '../store/queries.ts';
 import { openSheet } from '../ui/sheet.tsx';
 import { ReasonSheet, SanctionCard } from './card.tsx';
 import { strings } from './strings.ts';

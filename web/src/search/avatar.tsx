@@ -3,7 +3,7 @@
 import { call } from '../api/socket.ts';
 import { useFile } from '../files/fetch.ts';
 import { Avatar } from '../ui/avatar.tsx';
-import { useQuery } from '../tribes/queries.ts';
+import { useQuery } from '../store/queries.ts';
 
 export function TribeResultAvatar({ id: conversation_id, name }: { id: number; name: string }) {
   const [{ value: tribe }] = useQuery(

@@ -2,13 +2,13 @@
 
 import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { acquaintances, loadAcquaintances } from '../groups/acquaintances.ts';
+import { acquaintances, loadAcquaintances } from '../store/acquaintances.ts';
 import { Icon } from '../ui/icons.tsx';
 import { archived, chats, dialog, me, nameOf, person, tribes } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
 import { t } from '../i18n/index.ts';
 import { FrequentContacts } from './frequent.tsx';
-import { showsResults, filters, type Filters } from './state.ts';
+import { showsResults, filters, type Filters } from '../store/search.ts';
 import { periods } from './periods.ts';
 import { results } from './results.ts';
 import { strings } from './strings.ts';

@@ -4,12 +4,12 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Content, FoundMessage, FoundWord } from '@kith/sdk/types';
 import type { SearchHit } from '@kith/sdk/encryption/engine/api';
-import { hasEncryptedChats } from '../encryption/entry.tsx';
-import { deviceState, engine } from '../encryption/state.ts';
-import { itemsOf, textOf } from '../files/content.ts';
+import { hasEncryptedChats } from '../components/loaders/encryption.tsx';
+import { deviceState, engine } from '../store/encryption.ts';
+import { itemsOf, textOf } from '../store/message-content.ts';
 import { debounceMs } from '../i18n/search.ts';
-import { findLinks } from '../messages/links.ts';
-import { maskSpoilers } from '../messages/spans.ts';
+import { findLinks } from '../components/text/links.ts';
+import { maskSpoilers } from '../components/text/spans.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '@kith/sdk/log';
 import { onEvent } from '../store/sync.ts';
@@ -17,7 +17,7 @@ import { serverNow } from '../store/time.ts';
 import { removes } from './hits.ts';
 import { boundsOf } from './periods.ts';
 import { isSearchable } from './results.ts';
-import { filters, searchText, type Filters } from './state.ts';
+import { filters, searchText, type Filters } from '../store/search.ts';
 
 /** The number of matches to check against the type and date filters, and the number to show. */
 const [maxMatches, maxHits] = [5000, 100];

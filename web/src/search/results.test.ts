@@ -13,7 +13,7 @@ const call = vi.fn(async (method: string, { cursor }: { cursor: string }) => {
 vi.doMock('../api/socket.ts', () => ({ connected: signal(true), call }));
 vi.doMock('../store/sync.ts', () => ({ onEvent: () => () => {} }));
 vi.doMock('../route.ts', () => ({}));
-const { searchText } = await import('./state.ts');
+const { searchText } = await import('../store/search.ts');
 const { loadMore, recheck, results } = await import('./results.ts');
 const shown = () => results.value?.hits.map((hit) => hit.comment);
 

@@ -6,12 +6,12 @@ import { throttled } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '@kith/sdk/types';
 import { isEncrypted } from '../store/encrypted.ts';
 import { dialog, replacePeople } from '../store/state.ts';
-import { searchDirectory } from '../people/directory.ts';
+import { searchDirectory } from '../store/directory.ts';
 import { onEvent, type SyncEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 import { debounceMs } from '../i18n/search.ts';
 import { alters, removes } from './hits.ts';
-import { filtered, filters, searchText } from './state.ts';
+import { filtered, filters, searchText } from '../store/search.ts';
 import { boundsOf } from './periods.ts';
 
 export interface Results extends Omit<SearchMessagesResponse, 'found'> {

@@ -1,7 +1,7 @@
 // The footer and the details of the read-only service chat.
 
 import { GroupHeader } from '../groups/header.tsx';
-import { MuteSettings } from '../push/mute.tsx';
+import { MuteSettings } from '../components/mute-settings.tsx';
 import { toChat } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { Rows } from '../ui/rows.tsx';

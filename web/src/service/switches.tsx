@@ -1,6 +1,6 @@
 // The user's choices about service messages.
 
-import { consentSetting } from '../feed/consent.ts';
+import { consentSetting } from '../store/consent-setting.ts';
 import { strings as legal } from '../legal/strings.ts';
 import { userResource } from '../store/resource.ts';
 import { RowLabel, Switch } from '../ui/rows.tsx';

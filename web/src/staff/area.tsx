@@ -9,7 +9,7 @@ import { staffRoles } from '../cases/state.ts';
 import { t } from '../i18n/index.ts';
 import { navigate, toStaff, toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';
-import { activity } from '../tribes/activity.ts';
+import { activity } from '../store/tribe-activity.ts';
 import { Icon } from '../ui/icons.tsx';
 import { moveFocus } from '../ui/keyboard.ts';
 import { CaseView } from './case-view.tsx';

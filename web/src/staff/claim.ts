@@ -7,7 +7,7 @@ import type { QueuedCase } from '@kith/sdk/types';
 import { fetchCase, usePolling, type LoadedCase } from '../cases/api.ts';
 import { me } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
-import { useQuery } from '../tribes/queries.ts';
+import { useQuery } from '../store/queries.ts';
 
 /** Input renews a claim that is older than this, in ms. A claim lasts 15 minutes, and each renewal is audited. */
 const renewAfter = 5 * 60_000;

@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../i18n/index.ts';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { strings } from './strings.ts';
-import '../profiles/shortcuts.css';
+import '../components/shortcuts.css';
 
 export interface Shortcut {
   key?: string;

@@ -10,7 +10,7 @@ import { joinLabels, kindIcon, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import { formatDateTime, t } from '../i18n/index.ts';
 import { navigate, toStaff } from '../route.ts';
-import { usePagedQuery } from '../tribes/queries.ts';
+import { usePagedQuery } from '../store/queries.ts';
 import { Icon } from '../ui/icons.tsx';
 import { rovingTabIndex } from '../ui/keyboard.ts';
 import { isClaimedByOther } from './claim.ts';

@@ -6,7 +6,7 @@ import { ServiceMessages } from '../service/messages.tsx';
 import { strings as service } from '../service/strings.ts';
 import type { StaffMemberRole } from '@kith/sdk/types';
 import { newCaseSection } from '../rights/new-case.tsx';
-import { AuditLog } from '../audit/log.tsx';
+import { AuditLog } from './audit-log.tsx';
 import { strings as audit } from '../audit/strings.ts';
 import { Team } from '../audit/team.tsx';
 import type { IconName } from '../ui/icons.tsx';

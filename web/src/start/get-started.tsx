@@ -1,7 +1,7 @@
 // Replaces the chat list while the user has no chats.
 
 import { openNewChat, Row } from '../dialogs/list.tsx';
-import { invitations } from '../groups/invitations.ts';
+import { invitations } from '../store/invitations.ts';
 import { t } from '../i18n/index.ts';
 import { navigate, toTribe } from '../route.ts';
 import { requests } from '../store/state.ts';

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ResolvePersonalLinkResponse } from '@kith/sdk/types';
-import { seenInviteKey } from '../accounts/state.ts';
+import { seenInviteKey } from '../store/credentials.ts';
 import { sharedStorage } from '../api/http.ts';
 import { call, connected, type KithError } from '../api/socket.ts';
 import { t } from '../i18n/index.ts';

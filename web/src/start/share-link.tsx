@@ -3,9 +3,9 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected, type KithError } from '../api/socket.ts';
-import { Copy } from '../groups/link.tsx';
+import { Copy } from '../components/join-link.tsx';
 import { t } from '../i18n/index.ts';
-import { fetchPersonalLink, type PersonalLink } from '../people/personal-link.ts';
+import { fetchPersonalLink, type PersonalLink } from './personal-link.ts';
 import { enqueue } from '../store/outbox.ts';
 import { QRCode } from '../ui/qr-code.tsx';
 import { confirm, openSheet, Sheet } from '../ui/sheet.tsx';

@@ -1,7 +1,7 @@
 // Entry points for stickers. Only this file is in the initial bundle.
 
 import type { Content, FilePlace, Sticker } from '@kith/sdk/types';
-import { isHosted } from '../files/content.ts';
+import { isHosted } from '../store/message-content.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';

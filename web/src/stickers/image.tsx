@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { FilePlace, Sticker } from '@kith/sdk/types';
 import { isFinal, useFile } from '../files/fetch.ts';
-import { previewText } from '../messages/preview.ts';
+import { previewText } from '../components/text/preview.ts';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from './strings.ts';
 import './stickers.css';

@@ -4,14 +4,14 @@
 import { useSignal } from '@preact/signals';
 import { call, type KithError } from '../api/socket.ts';
 import type { ConsentItem, Processor } from '@kith/sdk/types';
-import { confirmTransfer } from '../legal/cross-border.ts';
+import { confirmTransfer } from '../components/loaders/cross-border.ts';
 import { requirePremium } from '../premium/prompts.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Select } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { lastError } from '../store/outbox.ts';
 import { language, t } from '../i18n/index.ts';
-import { requested, targetLanguage } from './state.ts';
+import { requested, targetLanguage } from '../components/loaders/translate.ts';
 import { fetchOffer, chooseLanguage, offer, setRequested } from './requests.ts';
 import { languageName, strings } from './strings.ts';
 

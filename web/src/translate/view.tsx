@@ -4,12 +4,12 @@ import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected, type KithError } from '../api/socket.ts';
 import type { Content } from '@kith/sdk/types';
-import { captionOf } from '../files/content.ts';
+import { captionOf } from '../store/message-content.ts';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import { errorMessage, toggle } from './consent.tsx';
 import { fetchResult, results } from './requests.ts';
-import { targetLanguage } from './state.ts';
+import { targetLanguage } from '../components/loaders/translate.ts';
 import './translate.css';
 import { languageName, strings } from './strings.ts';
 

@@ -2,13 +2,13 @@
 
 import { useSignal } from '@preact/signals';
 import type { CommentItem, PostItem } from '@kith/sdk/types';
-import { takesCaption, textOf } from '../files/content.ts';
-import { openRemind } from '../catchup/entry.ts';
+import { takesCaption, textOf } from '../store/message-content.ts';
+import { openRemind } from '../components/loaders/catchup.ts';
 import { openMenu, type MenuItem, type menuPosition } from '../ui/menu.tsx';
-import { report } from '../cases/open.ts';
+import { report } from '../components/loaders/cases.ts';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
-import { meetupOf } from '../messages/preview.ts';
-import { stillEditable } from '../messages/limits.ts';
+import { meetupOf } from '../components/text/preview.ts';
+import { stillEditable } from '../store/message-limits.ts';
 import { isPinned, setPinned } from '../messages/pins.tsx';
 import { isOver, isPoll, pollState } from '../messages/polls.ts';
 import { navigate, toTribe } from '../route.ts';
@@ -16,7 +16,7 @@ import type { Message } from '@kith/sdk/log';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { samePost } from './activity.ts';
+import { samePost } from '../store/tribe-activity.ts';
 import { favourites } from './state.ts';
 import { toList, toPost, type Rights } from './common.tsx';
 import { authorOf, isAlbum } from './post.tsx';

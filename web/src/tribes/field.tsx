@@ -2,9 +2,9 @@
 
 import type { Signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { applyInput, type RichText } from '../messages/entities.ts';
+import { applyInput, type RichText } from '../components/text/entities.ts';
 import { useMentions } from '../messages/mentions.tsx';
-import { useTextTools } from '../messages/text-tools.tsx';
+import { useTextTools } from '../components/text/text-tools.tsx';
 import { dialog } from '../store/state.ts';
 
 export function useField<D extends RichText>(conversation: number, draft: Signal<D>) {

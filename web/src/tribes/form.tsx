@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { connected, type KithError } from '../api/socket.ts';
 import type { GetTribeResponse, JoinRule } from '@kith/sdk/types';
-import { openFilePicker } from '../files/picker.ts';
+import { openFilePicker } from '../components/file-picker.ts';
 import { inspectFile } from '../files/inspect.ts';
 import { useObjectUrl } from '../files/common.tsx';
 import { enqueueWithFiles } from '../files/send.ts';

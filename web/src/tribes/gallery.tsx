@@ -1,7 +1,7 @@
 // A post's image gallery. The post reserves space for it, so the layout doesn't shift when this module
 // loads.
 
-import { itemsOf } from '../files/content.ts';
+import { itemsOf } from '../store/message-content.ts';
 import type { AttachmentProps } from '../files/frame.tsx';
 import { uploadProgress, ProgressRing } from '../files/common.tsx';
 import { Tile } from '../files/tile.tsx';

@@ -2,12 +2,12 @@
 // the post.
 
 import type { SharedPost as Address } from '@kith/sdk/types';
-import { itemsOf } from '../files/content.ts';
+import { itemsOf } from '../store/message-content.ts';
 import { useFile } from '../files/fetch.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { meetupOf, previewText } from '../messages/preview.ts';
+import { meetupOf, previewText } from '../components/text/preview.ts';
 import { Origin } from '../messages/origin.tsx';
 import { toPost } from './common.tsx';
 import { authorOf, usePost } from './post.tsx';

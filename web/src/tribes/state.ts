@@ -3,7 +3,7 @@
 import { call } from '../api/socket.ts';
 import type { Favourite, TribeCard } from '@kith/sdk/types';
 import { fetchAllPages, userResource } from '../store/resource.ts';
-import { samePost } from './activity.ts';
+import { samePost } from '../store/tribe-activity.ts';
 
 /** cards lists the user's tribes with their cover images, which dialogs don't include. */
 export const cards = userResource<readonly TribeCard[]>({

@@ -1,8 +1,8 @@
 // Detects hashtags in post text.
 
 import type { Text, TextEntity } from '@kith/sdk/types';
-import type { RichText } from '../messages/entities.ts';
-import { flatten, spansOf, type Span } from '../messages/spans.ts';
+import type { RichText } from '../components/text/entities.ts';
+import { flatten, spansOf, type Span } from '../components/text/spans.ts';
 
 /** The server's limit on hashtags per post. Any extra hashtags are sent as plain text. */
 const most = 10;

@@ -6,14 +6,14 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call, connected, toApiError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '@kith/sdk/types';
-import { textOf } from '../files/content.ts';
+import { textOf } from '../store/message-content.ts';
 import { Icon } from '../ui/icons.tsx';
 import { menuPosition } from '../ui/menu.tsx';
-import { asText, type RichText } from '../messages/entities.ts';
-import { parseMarkdown, toMarkdown } from '../messages/markdown.ts';
-import { maskSpoilers } from '../messages/spans.ts';
+import { asText, type RichText } from '../components/text/entities.ts';
+import { parseMarkdown, toMarkdown } from '../components/text/markdown.ts';
+import { maskSpoilers } from '../components/text/spans.ts';
 import { Origin } from '../messages/origin.tsx';
-import { unformattedMenu } from '../messages/unformatted-menu.ts';
+import { unformattedMenu } from '../components/text/unformatted-menu.ts';
 import { route, toComment, toTribe } from '../route.ts';
 import { pending, enqueue, type OutboxItem } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
@@ -21,8 +21,15 @@ import { watchConversation } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 import { formatShortTime, formatDateTime, t } from '../i18n/index.ts';
 import { commentMenu } from './actions.tsx';
-import { activity, samePost } from './activity.ts';
-import { affectsVisibility, useQuery, useAuthors, useEvents, usePagedQuery, usePendingItems } from './queries.ts';
+import { activity, samePost } from '../store/tribe-activity.ts';
+import {
+  affectsVisibility,
+  useQuery,
+  useAuthors,
+  useEvents,
+  usePagedQuery,
+  usePendingItems,
+} from '../store/queries.ts';
 import { useField } from './field.tsx';
 import { recordVisit } from './state.ts';
 import { EmptyState, errorMessage, toList, AuthorAvatar, type Rights } from './common.tsx';

@@ -2,13 +2,13 @@
 // conversation ID and its seq.
 
 import type { CommentItem, Content, PostItem } from '@kith/sdk/types';
-import { captionOf } from '../files/content.ts';
+import { captionOf } from '../store/message-content.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../components/loaders/translate.ts';
 
 interface TranslationTarget {
   under: number;

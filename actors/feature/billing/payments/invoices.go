@@ -24,7 +24,7 @@ const (
 	maxLabelChars = 128
 
 	// currencies lists the ISO 4217 codes that Stripe accepts for cards, except MGA, whose minor unit is
-	// ambiguous. web/src/payments/money.ts lists those that do not have two decimals.
+	// ambiguous. web/src/i18n/money.ts lists those that do not have two decimals.
 	currencies = `AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BRL BSD BWP BYN BZD CAD CDF CHF
 		CLP CNY COP CRC CVE CZK DJF DKK DOP DZD EGP ETB EUR FJD FKP GBP GEL GIP GMD GNF GTQ GYD HKD HNL HTG HUF IDR ILS INR ISK
 		JMD JOD JPY KES KGS KHR KMF KRW KWD KYD KZT LAK LBP LKR LRD LSL MAD MDL MKD MMK MNT MOP MUR MVR MWK MXN MYR MZN NAD NGN

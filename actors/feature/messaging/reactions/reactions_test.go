@@ -33,7 +33,7 @@ func TestEmoji_FullyQualified(t *testing.T) {
 // The web client compares the emoji of its picker with the server's, byte for byte.
 func TestEmoji_PickerMatchesServer(t *testing.T) {
 	for _, language := range []string{"en", "ru", "zh"} {
-		list, err := os.ReadFile("../../../../web/src/messages/emoji/" + language + ".txt")
+		list, err := os.ReadFile("../../../../web/src/components/emoji/" + language + ".txt")
 		if err != nil {
 			t.Fatal(err)
 		}

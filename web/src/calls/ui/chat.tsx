@@ -3,7 +3,7 @@
 
 import { useEffect } from 'preact/hooks';
 import type { CallRecord } from '@kith/sdk/types';
-import { isSecret } from '../../encryption/state.ts';
+import { isSecret } from '../../store/encryption.ts';
 import { formatList, t } from '../../i18n/index.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
 import { may } from '../../messages/actions.tsx';
@@ -11,7 +11,7 @@ import { isAssistant, isBot, isMissedCall, type Dialog } from '../../store/dialo
 import { me, nameOf, person } from '../../store/state.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { openMenu } from '../../ui/menu.tsx';
-import { callsEnabled, watchCall } from '../entry.ts';
+import { callsEnabled, watchCall } from '../../components/loaders/calls.ts';
 import { activeCall, ongoingCalls } from '../state.ts';
 import { chatStrings as strings } from './chat-strings.ts';
 import './chat.css';

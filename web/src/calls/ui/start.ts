@@ -1,6 +1,6 @@
 // Starts a call. In a group that is too big to ring everyone, the user first chooses whom to ring.
 
-import { peoplePickerSheet } from '../../groups/people-picker.tsx';
+import { peoplePickerSheet } from '../../components/people-picker.tsx';
 import { t } from '../../i18n/index.ts';
 import { loadMembers } from '../../messages/mentions.tsx';
 import { isAssistant, isBot } from '../../store/dialog.ts';

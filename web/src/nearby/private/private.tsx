@@ -7,7 +7,7 @@ import { RowLabel } from '../../ui/rows.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
 import { language } from '../../i18n/index.ts';
 import { markPrivate, locationError, unmarkPrivate } from '../locate.ts';
-import { loadLocalState, localStateVersion } from '../state.ts';
+import { loadLocalState, localStateVersion } from '../../store/nearby.ts';
 import { hasConsent, attempt, busy, locationErrorMessage } from '../visibility.tsx';
 import { strings as common } from '../strings.ts';
 import { strings } from './strings.ts';

@@ -1,0 +1,52 @@
+// App-wide notices: the connection banner and the error toast.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { connected } from '../api/socket.ts';
+import { makesMessage, outbox, lastError, droppedCount } from '../store/outbox.ts';
+import { catchingUp } from '../store/sync.ts';
+import { t } from '../i18n/index.ts';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+
+/** Delay in ms before the banner appears, so that brief disconnects and ordinary syncs go unnoticed. */
+const delays = { offline: 2000, updating: 4000 };
+
+export function StatusBanner() {
+  const status = !connected.value ? 'offline' : catchingUp.value ? 'updating' : undefined;
+  const shown = useSignal<typeof status>(undefined);
+  useEffect(() => {
+    shown.value = undefined;
+    if (!status) return;
+    const timer = setTimeout(() => {
+      shown.value = status;
+    }, delays[status]);
+    return () => clearTimeout(timer);
+  }, [status]);
+  if (!status || shown.value !== status)
+    return droppedCount.value ? <Lazy load={() => import('../outbox-warning.tsx')} what="OutboxWarning" quiet /> : null;
+  const waiting = outbox.value.filter((s) => makesMessage(s) && !s.error).length;
+  return (
+    <p class="strip" role="status">
+      <Icon name="clock" small />
+      <span class="grow">
+        {t[status]} {waiting > 0 && t.waiting(waiting)}
+      </span>
+    </p>
+  );
+}
+
+export function Toast() {
+  useEffect(() => {
+    if (!lastError.value) return;
+    const timer = setTimeout(() => {
+      lastError.value = '';
+    }, 6000);
+    return () => clearTimeout(timer);
+  }, [lastError.value]);
+  return (
+    <p class="toast" role="alert">
+      {lastError.value && <span class="card">{lastError.value}</span>}
+    </p>
+  );
+}

@@ -1,0 +1,68 @@
+// File input by picker, paste or drag and drop. It is in the initial bundle because browsers open the file
+// picker only in direct response to a click.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import type { Dialog } from '../store/dialog.ts';
+
+export function openFilePicker(accept: string, multiple: boolean, take: (files: File[]) => void) {
+  const id = 'file-picker';
+  const input = Object.assign(document.createElement('input'), { type: 'file', id, hidden: true, accept, multiple });
+  // On iOS, an input outside the document can be garbage collected while its picker is open.
+  document.getElementById(id)?.remove();
+  document.body.append(input);
+  input.onchange = () => {
+    if (input.files!.length) take([...input.files!]);
+  };
+  input.click();
+}
+
+const offer = async (d: Dialog, files: File[], documents = false) =>
+  (await import('../files/send-sheet.tsx')).openSendSheet(d, files, documents);
+
+export const pickFiles = (d: Dialog, documents: boolean) =>
+  openFilePicker(documents ? '' : 'image/*,video/*', true, (files) => void offer(d, files, documents));
+
+/** filesOf returns the files of a paste or drag, or undefined if it is text. They are listed only once they are dropped. */
+export function filesOf(e: ClipboardEvent | DragEvent): File[] | undefined {
+  const data = 'clipboardData' in e ? e.clipboardData : e.dataTransfer;
+  const has = (type: string) => data?.types.includes(type);
+  const isCopiedText = e.type === 'paste' && has('text/html') && has('text/plain'); // Office apps attach an image of it.
+  return has('Files') && !isCopiedText ? [...data!.files] : undefined;
+}
+
+/**
+ * useFileDrop accepts files pasted or dropped anywhere on the page. It returns true while files are being
+ * dragged over the page.
+ */
+export function useFileDrop(d: Dialog, takes = true): boolean {
+  const depth = useSignal(0); // A counter, because each nested element fires dragenter and dragleave.
+  useEffect(() => {
+    const stop = new AbortController();
+    const on = (type: 'dragenter' | 'dragleave' | 'dragover' | 'drop' | 'paste', act: (files: File[]) => void) =>
+      addEventListener(
+        type,
+        (e) => {
+          const files = filesOf(e);
+          if (!files) return;
+          e.preventDefault();
+          if (!document.querySelector('dialog[open] .form:not(.offered), dialog.viewer')) act(files);
+        },
+        { signal: stop.signal },
+      );
+    on('dragenter', () => {
+      depth.value++;
+    });
+    on('dragleave', () => {
+      depth.value = Math.max(0, depth.value - 1);
+    });
+    on('dragover', () => {});
+    for (const type of ['drop', 'paste'] as const)
+      on(type, (files) => {
+        depth.value = 0;
+        if (files.length && takes) void offer(d, files);
+      });
+    return () => stop.abort();
+  }, [d.conversation_id, d.info]);
+  return takes && depth.value > 0;
+}

@@ -1,0 +1,41 @@
+// Assistant support for ordinary chats. This is the only file of this directory in the initial bundle.
+
+import { signal } from '@preact/signals';
+import type { TextEntity } from '@kith/sdk/types';
+import { draftIn } from '../../store/drafts.ts';
+import { isAssistant, type Dialog } from '../../store/dialog.ts';
+import type { Message } from '@kith/sdk/log';
+
+const loaded = signal<typeof import('../../assistant/answers.tsx') | undefined>(undefined);
+
+/**
+ * answersModule returns the answer renderer, or undefined while it loads. Using Lazy would briefly blank
+ * the message.
+ */
+export function answersModule() {
+  if (!loaded.value)
+    import('../../assistant/answers.tsx').then(
+      (m) => {
+        loaded.value = m;
+      },
+      () => {},
+    ); // Answers are shown as plain text until the module loads.
+  return loaded.value;
+}
+
+/** mentionedAssistant returns the ID of the first assistant mentioned in `entities`, if any. */
+export const mentionedAssistant = (entities?: readonly TextEntity[]) =>
+  entities?.find((e) => e.type === 'mention' && isAssistant(e.value))?.value;
+
+/**
+ * Answers renders a chat's streaming answers. It loads no code or data unless the chat involves an
+ * assistant.
+ */
+export function Answers({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
+  const takesPart =
+    isAssistant(d.peer) ||
+    mentionedAssistant(draftIn(d.conversation_id!).entities) ||
+    rows.some((m) => isAssistant(m.by) || mentionedAssistant(m.body.content?.text?.entities));
+  const Open = takesPart && answersModule()?.OpenAnswers;
+  return Open ? <Open dialog={d} rows={rows} /> : null;
+}

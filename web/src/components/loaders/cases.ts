@@ -1,0 +1,19 @@
+// Lazy-loads the sheets for cases.
+
+import type { Dialog } from '../../store/dialog.ts';
+import type { Message } from '@kith/sdk/log';
+import type { ReportOptions, ReportTarget } from '../../cases/types.ts';
+
+/** report opens the report sheet. */
+export const report = (target: ReportTarget, options?: ReportOptions) =>
+  void import('../../cases/report.tsx').then((m) => m.showReport(target, options));
+
+/** reportMessage opens the report sheet for a message in a chat. */
+export const reportMessage = ({ conversation_id, info, side }: Dialog, { seq, by }: Message) =>
+  report(
+    { conversation_id, seq },
+    { author: by, inTribe: Boolean(info?.parent_id), hasEarlier: true, isRequest: side === 'ASKED' },
+  );
+
+/** openOwnCase shows one of the user's reports or requests. Without an ID, it starts a support chat. */
+export const openOwnCase = (id?: number) => void import('../../help/own-case.tsx').then((m) => m.showOwnCase(id));

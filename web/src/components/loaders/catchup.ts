@@ -1,0 +1,23 @@
+// Entry points for catch-up and reminders. This is the only file of this directory in the initial bundle.
+
+import { userResource } from '../../store/resource.ts';
+
+/** Whether any reminder is due. The reminders themselves are not stored on the device. */
+export const reminderDue = userResource({
+  key: 'due',
+  first: false,
+  events: ['ReminderDue', 'RemindersChanged'],
+  ask: async (call) => Boolean((await call('Reminders.List', {})).reminders?.some((r) => r.due)),
+  after: (there) => there,
+});
+
+/** openMissed shows highlights of the messages after seq `after`, or of the unread messages by default. */
+export const openMissed = async (conversation: number, after?: number) =>
+  (await import('../../catchup/missed.tsx')).showMissed(conversation, after);
+
+/**
+ * openRemind opens the reminder sheet for a message. `at` is its send time, used to resolve relative dates
+ * in `text`.
+ */
+export const openRemind = async (conversation: number, seq: number, text = '', at = 0) =>
+  (await import('../../catchup/remind.tsx')).showReminderSheet(conversation, seq, text, at);

@@ -1,0 +1,38 @@
+// Entry points for the encryption screens. This file is in the initial bundle.
+
+import { computed, effect } from '@preact/signals';
+import { t } from '../../i18n/index.ts';
+import { isAssistant, isBot, type Dialog } from '../../store/dialog.ts';
+import { isEncrypted } from '../../store/encrypted.ts';
+import { dialogs, person } from '../../store/state.ts';
+import { Icon } from '../../ui/icons.tsx';
+import { deviceState, isRefused, isSecret } from '../../store/encryption.ts';
+
+export const hasEncryptedChats = computed(() => [...dialogs.value.keys()].some(isEncrypted));
+
+export const loadChatScreens = () => import('../../encryption/chat.tsx');
+export const loadSecretActions = () => import('../../encryption/secret.tsx');
+
+/** canStartSecretChat reports whether to offer a secret chat with a user. */
+export const canStartSecretChat = (user?: string) =>
+  Boolean(user) &&
+  deviceState.value !== 'unavailable' &&
+  !isAssistant(user) &&
+  !isBot(user) &&
+  !person(user!).gone &&
+  !person(user!).blocked;
+
+/** Lock marks the title of an encrypted chat. A secret chat's lock is green, to tell it from the direct chat. */
+export function Lock({ dialog: { conversation_id } }: { dialog: Dialog }) {
+  if (!isEncrypted(conversation_id) || isRefused(conversation_id)) return null;
+  const [label, kind] = isSecret(conversation_id) ? [t.secretChat, 'lock secret'] : [t.encryptedChat, 'lock'];
+  return (
+    <span class={kind} role="img" aria-label={label} title={label}>
+      <Icon name="lock" small />
+    </span>
+  );
+}
+
+effect(() => {
+  if (deviceState.value === 'ready' && hasEncryptedChats.value) import('../../encryption/backup.ts').catch(() => {}); // Starts the daily backup. If offline, the next page load does.
+});

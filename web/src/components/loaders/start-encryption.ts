@@ -1,0 +1,30 @@
+// Starts encryption. This module is in the initial bundle, so the SDK's routing applies before the engine has loaded.
+
+import { createRoute } from '@kith/sdk/encryption/routing';
+import { isEncryptionSupported } from '@kith/sdk/encryption/state';
+import { core } from '../../api/core.ts';
+import { call, connected } from '../../api/socket.ts';
+import { hasEngineStore } from '../../store/encrypted.ts';
+import { onEvent } from '../../store/sync.ts';
+import { deviceState, invoke } from '../../store/encryption.ts';
+
+/** How long to wait after Keys.Status has failed, in ms. */
+const retryDelay = 5000;
+
+/** startEncryption starts the engine if this device has used it before, or once the server offers it. */
+export function startEncryption() {
+  if (!isEncryptionSupported()) return void (deviceState.value = 'unavailable');
+  const load = () => import('../../encryption/client.ts').then(stop, () => {}); // Retried on reconnect.
+  const check = async () => {
+    try {
+      if (hasEngineStore() || (await call('Keys.Status', {})).available) void load();
+      else deviceState.value = 'unavailable';
+    } catch {
+      if (connected.value) setTimeout(check, retryDelay);
+    }
+  };
+  const stop = onEvent(({ type }) => type === 'Connected' && check());
+  if (hasEngineStore()) void load();
+}
+
+core.hooks.route = createRoute(core, invoke, isEncryptionSupported());

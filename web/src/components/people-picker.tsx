@@ -1,0 +1,203 @@
+// A picker for selecting acquaintances, or finding users by username or in the member directory.
+
+import { useSignal, type Signal } from '@preact/signals';
+import type { ComponentChildren, ComponentType } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { call } from '../api/socket.ts';
+import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { openSheet, Sheet } from '../ui/sheet.tsx';
+import { me, nameOf, person, requests, type Person } from '../store/state.ts';
+import { t } from '../i18n/index.ts';
+import { hasAll, debounceMs, wordsOf } from '../i18n/search.ts';
+import { hasDirectory, searchDirectory } from '../store/directory.ts';
+import { acquaintances, loadAcquaintances } from '../store/acquaintances.ts';
+
+interface PickerProps {
+  chosen: Signal<readonly string[]>;
+  sought: Signal<string>;
+  hint: string;
+  done: () => void;
+  without?: readonly string[];
+  among?: readonly string[];
+  max?: number;
+  otherRows?: ComponentChildren[]; // Listed after the users.
+  children?: ComponentChildren;
+}
+
+interface PickerOptions {
+  title: string;
+  action: string; // Label of the confirm button.
+  done: (ids: readonly string[]) => void;
+  without?: readonly string[];
+  back?: ComponentType; // The sheet that the Back button opens.
+  among?: readonly string[]; // The only users to offer. By default, anyone can be found.
+  max?: number; // Limits the selection. A further choice replaces the oldest one.
+}
+
+/** peoplePickerSheet returns a sheet that passes the selected user IDs to `done`. */
+export const peoplePickerSheet =
+  ({ title, action, done, back, ...limits }: PickerOptions) =>
+  () => {
+    const chosen = useSignal<readonly string[]>([]);
+    const sought = useSignal('');
+    const end = () => {
+      if (chosen.value.length) done(chosen.value);
+    };
+    return (
+      <Sheet title={title}>
+        <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} {...limits} />
+        <footer class="ends">
+          {back && (
+            <button class="button" onClick={() => openSheet(back)}>
+              {t.back}
+            </button>
+          )}
+          <button class="button main" disabled={!chosen.value.length} onClick={end}>
+            {action}
+          </button>
+        </footer>
+      </Sheet>
+    );
+  };
+
+/** PeoplePicker is a searchable user list. If `children` is set, it replaces the list. */
+export function PeoplePicker(props: PickerProps) {
+  const { chosen, sought, hint, done, without = [], among, max = Infinity, otherRows, children } = props;
+  useEffect(() => void loadAcquaintances(), []);
+  const found = useFound(among ? '' : sought.value);
+  const members = useDirectory(among ? undefined : sought.value.trim());
+  const words = wordsOf(sought.value);
+  const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
+  const requesters = words.length ? requests.value.flatMap((d) => d.peer ?? []) : [];
+  const known = (among ?? [...acquaintances.value, ...requesters]).filter((id) => matches(person(id)));
+  const shown = [...new Set([...known, ...found, ...members])].filter((id) => id !== me.value && !without.includes(id));
+  const howToFind = hasDirectory.value ? t.searchDirectory : t.howToFindPeople;
+  const toggle = (id: string) => {
+    chosen.value = chosen.value.includes(id) ? chosen.value.filter((c) => c !== id) : [...chosen.value, id].slice(-max);
+  };
+  const keys = (e: KeyboardEvent) => {
+    focusList(e);
+    if (e.key !== 'Enter') return; // Enter selects the first match, or confirms if the field is empty.
+    e.preventDefault();
+    if (children || (!words.length && chosen.value.length)) return done();
+    if (!words.length || !shown[0]) return;
+    toggle(shown[0]);
+    sought.value = '';
+  };
+  return (
+    <>
+      <div class="find">
+        <label class="field">
+          <Icon name="search" small />
+          <input
+            type="search"
+            autofocus
+            placeholder={hint}
+            aria-label={hint}
+            value={sought.value}
+            onInput={(e) => {
+              sought.value = e.currentTarget.value;
+            }}
+            onKeyDown={keys}
+          />
+        </label>
+      </div>
+      {chosen.value.length > 0 && (
+        <ul class="chosen">
+          {chosen.value.map((id) => (
+            <li key={id}>
+              <button
+                type="button"
+                class="chip on"
+                aria-label={t.without(nameOf(person(id)))}
+                onClick={() => toggle(id)}
+              >
+                <span class="cut" dir="auto">
+                  {nameOf(person(id))}
+                </span>
+                <Icon name="x" small />
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+      {children || (
+        <ul class="rows people scroll" aria-label={t.people} {...rovingTabIndex}>
+          {shown.map((id) => (
+            <PersonRow key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
+          ))}
+          {otherRows}
+          {!shown.length && !otherRows?.length && (
+            <li class="soft">{[words.length > 0 && t.nobodyFound, !among && howToFind].filter(Boolean).join(' ')}</li>
+          )}
+        </ul>
+      )}
+    </>
+  );
+}
+
+function PersonRow({ id, on, toggle }: { id: string; on: boolean; toggle: (id: string) => void }) {
+  const p = person(id);
+  return (
+    <li>
+      <label>
+        <PersonAvatar id={id} size={36} presence />
+        <span class="grow cut">
+          <b dir="auto">{nameOf(p)}</b>
+          {p.username && <span class="small soft"> @{p.username}</span>}
+        </span>
+        <input type="checkbox" class="sr" data-item tabIndex={-1} checked={on} onChange={() => toggle(id)} />
+        <i class="tick many">{on && <Icon name="check" small />}</i>
+      </label>
+    </li>
+  );
+}
+
+/** useFound looks up users by exact username or user ID, with debouncing. */
+function useFound(sought: string): readonly string[] {
+  const found = useSignal<readonly string[]>([]);
+  useEffect(() => {
+    const name = sought.trim().replace(/^@/, '');
+    found.value = [];
+    if (!name || /[\s:]/.test(name)) return;
+    let late = false;
+    const timer = setTimeout(async () => {
+      const [named, there] = await Promise.allSettled([
+        call('Profiles.Find', { username: name }),
+        call('People.Get', { user_ids: [name] }),
+      ]);
+      const ids = [
+        named.status === 'fulfilled' && named.value.user_id,
+        ...(there.status === 'fulfilled' ? (there.value.people ?? []) : []).map((p) => !p.gone && p.user_id),
+      ];
+      if (!late) found.value = ids.filter((id) => typeof id === 'string');
+    }, debounceMs);
+    return () => {
+      late = true;
+      clearTimeout(timer);
+    };
+  }, [sought]);
+  return found.value;
+}
+
+/** useDirectory searches the member directory, with debouncing. An empty query lists its first users. */
+function useDirectory(words?: string): readonly string[] {
+  const found = useSignal<{ words?: string; ids: readonly string[] }>({ ids: [] });
+  useEffect(() => {
+    if (words === undefined) return;
+    let stale = false;
+    const search = async () => {
+      const ids = await searchDirectory(words, () => stale);
+      if (!stale) found.value = { words, ids };
+    };
+    const timer = setTimeout(search, words ? debounceMs : 0);
+    return () => {
+      stale = true;
+      clearTimeout(timer);
+    };
+  }, [words]);
+  if (found.value.words === words) return found.value.ids;
+  return found.value.ids.filter((id) => hasAll(nameOf(person(id)), wordsOf(words ?? ''))); // Avoids flicker while typing.
+}

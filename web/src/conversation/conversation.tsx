@@ -1,0 +1,194 @@
+// The chat screen: header, pinned message, history, typing indicator and composer.
+
+import { useEffect } from 'preact/hooks';
+import { connected } from '../api/socket.ts';
+import { loadBotStart } from '../components/loaders/bots.ts';
+import { callsEnabled, loadChatCalls } from '../components/loaders/calls.ts';
+import { loadChatScreens, Lock } from '../components/loaders/encryption.tsx';
+import { chatStates, deviceState, isRefused, isSecret } from '../store/encryption.ts';
+import { isBot, isService, type Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
+import { nameOf, person } from '../store/state.ts';
+import { titleOf } from '../dialogs/list.tsx';
+import { chatMenu, markUnread } from '../dialogs/menu.ts';
+import { typingIn } from '../dialogs/typing.ts';
+import { useOnMap } from '../groups/on-map.ts';
+import { memberCountLabel, useOnlineCount } from '../groups/presence.ts';
+import { ChatAvatar } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { UserBadge } from '../ui/badge.tsx';
+import { presenceLabel } from '../store/presence.ts';
+import { toChat } from '../route.ts';
+import { useLimitedIn } from '../store/sanctions.ts';
+import { searchIn } from '../store/search.ts';
+import { formatDuration, t } from '../i18n/index.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../components/loaders/translate.ts';
+import { may } from '../messages/actions.tsx';
+import { useAutoDelete } from '../components/autodelete.ts';
+import { selectedIn } from '../messages/selection.ts';
+import { Composer } from '../messages/composer.tsx';
+import { History } from '../messages/history.tsx';
+import { fetchScheduled, countScheduled, scheduledIn } from '../messages/schedule.ts';
+import { PinnedBar } from '../messages/pins.tsx';
+
+export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
+  const title = titleOf(d);
+  const conversation = d.conversation_id!;
+  const chosen = selectedIn(conversation);
+  const seconds = useAutoDelete(conversation).value;
+  const placed = useOnMap(d);
+  const encrypted = isEncrypted(conversation);
+  const { timer, block, newMembers } = chatStates.value.get(conversation) ?? {};
+  const hasEnded = block?.reason === 'closed' || isRefused(conversation);
+  const unusable = encrypted && (['locked', 'unavailable'].includes(deviceState.value) || hasEnded);
+  useOnlineCount(d);
+  useEffect(() => markUnread(d, false), []);
+  return (
+    <section class={chosen ? 'talk choosing' : 'talk'} aria-label={title}>
+      <header class="bar">
+        <a class="icon up" href="#/" aria-label={t.backToChats}>
+          <Icon name="back" />
+        </a>
+        <a class="title grow" href={toChat(conversation, 'details')}>
+          <ChatAvatar dialog={d} size={38} />
+          <span class="grow">
+            <h1 class="who">
+              <Lock dialog={d} />
+              <span class="cut" dir="auto">
+                {title}
+              </span>
+              {d.peer && <UserBadge of={person(d.peer)} />}
+              {isService(d) && <UserBadge of={{ mark: 'VERIFIED' }} />}
+            </h1>
+            <p class="small soft cut">{about(d)}</p>
+          </span>
+        </a>
+        {callsEnabled.value && <Lazy load={loadChatCalls} what="CallButtons" props={{ dialog: d }} quiet />}
+        <button class="icon" aria-label={t.searchHere} onClick={() => searchIn(conversation)}>
+          <Icon name="search" />
+        </button>
+        <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}>
+          <Icon name="more" />
+        </button>
+      </header>
+      {callsEnabled.value && d.info?.type === 'GROUP' && !d.info.large && (
+        <Lazy load={loadChatCalls} what="JoinCallBar" props={{ dialog: d }} quiet />
+      )}
+      {!encrypted && <PinnedBar conversation={conversation} />}
+      {d.info?.username && (
+        <p class="kept small soft" role="status">
+          <Icon name="globe" small />
+          {t.isPublic}
+        </p>
+      )}
+      {placed && (
+        <p class="kept small" role="status">
+          <Icon name="warn" small />
+          {t.isOnMap}
+        </p>
+      )}
+      {d.info?.type === 'GROUP' && !d.info.large && (
+        <Lazy
+          load={() => import('../groups/blocked-notice.tsx')}
+          what="BlockedMemberNotice"
+          props={{ dialog: d }}
+          quiet
+        />
+      )}
+      {d.info?.protected && (
+        <p class="kept small soft">
+          <Icon name="lock" small />
+          {t.isProtected}
+        </p>
+      )}
+      {seconds && !isSecret(conversation) ? (
+        <p class="kept small soft" aria-live="polite">
+          <Icon name="hourglass" small />
+          {t.deletesAfter(formatDuration(seconds))}
+        </p>
+      ) : null}
+      {timer ? <Lazy load={loadChatScreens} what="SecretTimerNotice" props={{ seconds: timer }} quiet /> : null}
+      {isRequested(d) && isTranslatable(d) && (
+        <Lazy load={loadTranslationView} what="TranslationBanner" props={{ conversation }} quiet />
+      )}
+      <History key={conversation} dialog={d} seq={seq} />
+      <TypingIndicator dialog={d} />
+      {d.side && <Lazy load={side} what="RequestBar" props={{ dialog: d }} />}
+      {!d.side && d.state?.request_pending && (
+        <Lazy load={side} what="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
+      )}
+      {newMembers?.length ? <Lazy load={loadChatScreens} what="NewMembers" props={{ conversation }} /> : null}
+      {encrypted && d.side !== 'CLOSED' && (
+        <Lazy load={loadChatScreens} what="SendingNotice" props={{ dialog: d }} quiet />
+      )}
+      {chosen ? (
+        <Lazy
+          load={() => import('../messages/selection-bar.tsx')}
+          what="SelectionBar"
+          props={{ dialog: d, messages: chosen }}
+        />
+      ) : d.side === 'CLOSED' || unusable || (isSecret(conversation) && person(d.peer!).blocked) ? null : d.peer &&
+        person(d.peer).gone ? (
+        <p class="closed small soft">{t.deletedAccount}</p>
+      ) : isBot(d.peer) && !d.state?.last ? (
+        <Lazy load={loadBotStart} what="BotStartBar" props={{ dialog: d }} />
+      ) : may(d, 'send') ? (
+        <ComposerUnlessLimited key={conversation} dialog={d} />
+      ) : isService(d) ? (
+        <Lazy load={() => import('../service/chat.tsx')} what="ServiceFooter" props={{ dialog: d }} quiet />
+      ) : d.info?.custom_rights ? (
+        <Lazy load={() => import('../groups/restriction.tsx')} what="RestrictionNotice" props={{ dialog: d }} quiet />
+      ) : (
+        <p class="closed small soft">{t.onlyAdmins}</p>
+      )}
+    </section>
+  );
+}
+
+function ComposerUnlessLimited({ dialog: d }: { dialog: Dialog }) {
+  const limited = useLimitedIn(d.conversation_id!, d.peer ? d.state?.last?.seq : undefined);
+  if (limited) return <Lazy load={() => import('../sanctions/notice.tsx')} what="LimitedFooter" quiet />;
+  return <Composer dialog={d} />;
+}
+
+/** Loads the action bar for message requests and blocked chats. */
+const side = () => import('../people/request-bar.tsx');
+
+/** about returns the header subtitle: the peer's presence or the member count. */
+const about = (d: Dialog) => (d.peer ? presenceLabel(person(d.peer)) : memberCountLabel(d));
+
+/** ScheduledButton shows the number of scheduled messages and opens their list. */
+function ScheduledButton({ conversation }: { conversation: number }) {
+  useEffect(() => {
+    if (connected.value) void fetchScheduled(conversation).catch(() => {});
+  }, [conversation, connected.value]);
+  const n = countScheduled(conversation);
+  if (!n) return null;
+  const refused = scheduledIn(conversation).filter((item) => item.refused).length;
+  return (
+    <button class="value" onClick={async () => (await import('../messages/scheduled.tsx')).showScheduled(conversation)}>
+      <Icon name="clock" small />
+      {refused ? `${t.unsent} ${refused}` : t.scheduled(n)}
+    </button>
+  );
+}
+
+function TypingIndicator({ dialog: d }: { dialog: Dialog }) {
+  const names = typingIn(d.conversation_id!).map((id) => nameOf(person(id)).split(' ')[0]!);
+  return (
+    <p class="typing" role="status">
+      {names.length > 0 && (
+        <>
+          <span class="dots">
+            <i />
+            <i />
+            <i />
+          </span>
+          {t.areTyping(names)}
+        </>
+      )}
+      {!isEncrypted(d.conversation_id) && <ScheduledButton conversation={d.conversation_id!} />}
+    </p>
+  );
+}

@@ -1,0 +1,125 @@
+// The chat details screen, with settings and members on the left and the profile card on the right.
+
+import { useEffect, useRef } from 'preact/hooks';
+import { titleOf } from '../dialogs/list.tsx';
+import { isSecret } from '../store/encryption.ts';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Rows } from '../ui/rows.tsx';
+import { ProfileHeader as Somebody } from '../people/person.tsx';
+import { usePresence } from '../store/presence.ts';
+import { FollowerSettings } from '../people/followers.tsx';
+import { PersonActions } from '../people/actions.tsx';
+import { MuteSettings } from '../components/mute-settings.tsx';
+import { toChat } from '../route.ts';
+import { isSaved, isService, type Dialog } from '../store/dialog.ts';
+import { me, person } from '../store/state.ts';
+import { trackConversation } from '../store/sync.ts';
+import { t } from '../i18n/index.ts';
+import { CommonGroups } from '../groups/common-groups.tsx';
+import { AutoDelete, Encryption, encryptionRows, Files } from '../groups/detail-rows.tsx';
+import { Modes } from '../groups/modes.tsx';
+import { GroupHeader } from '../groups/header.tsx';
+
+export function Details({ dialog: d }: { dialog: Dialog }) {
+  const conversation = d.conversation_id!;
+  const back = useRef<HTMLAnchorElement>(null);
+  useEffect(() => back.current!.focus(), [conversation]); // The previously focused element was unmounted.
+  useEffect(() => trackConversation(conversation), [conversation, d.info?.large]); // Large conversations send events only to subscribed clients.
+  return (
+    <section class="talk" aria-label={t.about(titleOf(d))}>
+      <header class="bar">
+        <a class="icon" ref={back} href={toChat(conversation)} aria-label={t.back}>
+          <Icon name="back" />
+        </a>
+        <h1 class="who cut grow" dir="auto">
+          {titleOf(d)}
+        </h1>
+      </header>
+      <div class="scroll">
+        <div class="page about" key={conversation}>
+          {d.peer ? (
+            <Person dialog={d} peer={d.peer} />
+          ) : isService(d) ? (
+            <Lazy load={() => import('../service/chat.tsx')} what="ServiceDetails" props={{ dialog: d }} />
+          ) : isSaved(d) ? (
+            <Saved dialog={d} />
+          ) : d.info?.page_of ? (
+            <Page dialog={d} of={d.info.page_of} />
+          ) : (
+            <Lazy load={() => import('../groups/group-details.tsx')} what="GroupDetails" props={{ dialog: d }} />
+          )}
+        </div>
+      </div>
+    </section>
+  );
+}
+
+function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
+  usePresence([peer], d.conversation_id);
+  return (
+    <>
+      <aside class="seen">
+        <div class="card">
+          <Somebody person={person(peer)} />
+        </div>
+      </aside>
+      <div class="sheet">
+        <Rows>
+          <Encryption dialog={d} />
+          <Files dialog={d} />
+          {isSecret(d.conversation_id) ? (
+            <Lazy load={encryptionRows} what="SecretChatRows" props={{ dialog: d }} quiet />
+          ) : (
+            <>
+              <MuteSettings dialog={d} />
+              <AutoDelete dialog={d} />
+              <Modes dialog={d} />
+              {!person(peer).gone && <PersonActions id={peer} />}
+            </>
+          )}
+        </Rows>
+        <CommonGroups user={peer} />
+      </div>
+    </>
+  );
+}
+
+function Saved({ dialog: d }: { dialog: Dialog }) {
+  return (
+    <>
+      <aside class="seen">
+        <div class="card">
+          <GroupHeader dialog={d} />
+        </div>
+      </aside>
+      <div class="sheet">
+        <Rows>
+          <Files dialog={d} />
+        </Rows>
+      </div>
+    </>
+  );
+}
+
+function Page({ dialog: d, of }: { dialog: Dialog; of: string }) {
+  usePresence([of], undefined);
+  return (
+    <>
+      <aside class="seen">
+        <div class="card">
+          <Somebody person={person(of)} />
+        </div>
+      </aside>
+      <div class="sheet">
+        <Rows>
+          <Files dialog={d} />
+          <MuteSettings dialog={d} />
+          <AutoDelete dialog={d} />
+          <Modes dialog={d} />
+          {of === me.value ? <FollowerSettings /> : <PersonActions id={of} />}
+        </Rows>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,20 @@
+// The discovery consents that adults can give: listing their page in search, receiving recommendations,
+// and basing them on their viewing history.
+
+import { consents } from './consents.ts';
+
+/** The consent version that the on-screen text describes. */
+const version = 1;
+
+/**
+ * consentSetting returns the state and setter for a consent switch. `on` is undefined until the consents
+ * have loaded.
+ */
+export function consentSetting(purpose: 'listed_page' | 'recommendations' | 'browsing_recommendations' | 'marketing') {
+  const known = consents.value.find((c) => c.purpose === purpose);
+  const set = (on: boolean) =>
+    void (
+      on ? consents.does('Consents.Give', { purpose, version }) : consents.does('Consents.Withdraw', { purpose })
+    ).catch(() => {}); // The outbox shows the error in a toast.
+  return { on: known && Boolean(known.given), set };
+}

@@ -1,0 +1,49 @@
+// The user's credentials. Every device tracks them so that it can warn about suspicious activity.
+
+import { effect } from '@preact/signals';
+import { connected } from '../api/socket.ts';
+import type { ListCredentialsResponse } from '@kith/sdk/types';
+import { route } from '../route.ts';
+import { userResource } from './resource.ts';
+
+export const ownCredentials = userResource<ListCredentialsResponse>({
+  key: 'credentials',
+  first: {},
+  events: ['CredentialsChanged', 'SignedIn', 'DeviceSignedOut'],
+  ask: (call) => call('Credentials.List', {}),
+  after: (there) => there,
+});
+
+/**
+ * The route prefix for a newly registered user, followed by their original destination. Keeping this state
+ * in the URL preserves it through required steps such as accepting the terms.
+ */
+export const signUpRoute = '#/welcome';
+
+/** The storage key for the token of the last personal invite link that the sign-in screen showed. */
+export const seenInviteKey = 'kith-invite';
+
+/** The route that opens after an account is recovered from the sign-in screen. */
+export const reclaimedRoute = '#/taken-back';
+
+/** parseLinkTicket extracts the ticket from a device-linking URL. It returns undefined for other URLs. */
+export const parseLinkTicket = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exec(address)?.[1];
+
+effect(() => {
+  const asked =
+    route.value &&
+    (location.hash.startsWith(signUpRoute) ||
+      location.hash === reclaimedRoute ||
+      parseLinkTicket(location.hash) ||
+      location.search.includes('state='));
+  if (
+    (ownCredentials.value.unusual ||
+      ownCredentials.value.reset_at ||
+      ownCredentials.value.new_number ||
+      ownCredentials.value.former ||
+      ownCredentials.value.reclaim ||
+      asked) &&
+    connected.value
+  )
+    void import('../accounts/prompts.ts').then((m) => m.showAccountPrompts());
+});

@@ -1,0 +1,32 @@
+// Searches the server's member directory, if it has one.
+
+import { signal } from '@preact/signals';
+import { call, type KithError } from '../api/socket.ts';
+import { replacePeople } from './state.ts';
+
+/** A search stops after this many matches, or pages of about 1,000 accounts. */
+const enough = { people: 20, pages: 20 };
+
+/** hasDirectory is false if the last search found that the server has no member directory. */
+export const hasDirectory = signal(true);
+
+/**
+ * searchDirectory returns the IDs of the users whose names match, or of the first users if `words` is empty. It
+ * supplements other results, so it returns what it has found if a request fails or `isStale` returns true.
+ */
+export async function searchDirectory(words: string, isStale = () => false): Promise<string[]> {
+  const ids: string[] = [];
+  try {
+    for (let cursor = '', pages = 0; pages < enough.pages && ids.length < enough.people && !isStale(); pages++) {
+      const page = await call('MemberDirectory.Search', { words, cursor });
+      hasDirectory.value = true;
+      replacePeople(page.people);
+      ids.push(...(page.people ?? []).map((p) => p.user_id!));
+      if (!page.cursor) break;
+      cursor = page.cursor;
+    }
+  } catch (error) {
+    if ((error as KithError).reason === 'member_directory_disabled') hasDirectory.value = false;
+  }
+  return ids;
+}

@@ -1,0 +1,31 @@
+// Followed pages and incoming follow requests.
+
+import { call } from '../api/socket.ts';
+import type { PendingFollower } from '@kith/sdk/types';
+import { openSoon } from './directs.ts';
+import type { Dialog } from './dialog.ts';
+import { fetchAllPages, userResource } from './resource.ts';
+import { dialogs } from './state.ts';
+
+/** pageOf returns a user's page, or undefined if the current user does not follow it. */
+export const pageOf = (user: string): Dialog | undefined =>
+  [...dialogs.value.values()].find((d) => d.info?.page_of === user);
+
+/** openOwnPage opens the user's own page, creating it if needed. */
+export const openOwnPage = () => openSoon(call('Pages.Open', {}));
+
+/** The follow requests awaiting the user's approval. */
+export const followRequests = userResource<readonly PendingFollower[]>({
+  key: 'wanting to follow',
+  first: [],
+  events: ['FollowersChanged'],
+  after: (there, { method, request }) =>
+    method === 'Pages.Accept' || method === 'Pages.Decline'
+      ? there.filter((p) => p.user_id !== request.user_id)
+      : there,
+  ask: (call) =>
+    fetchAllPages(async (cursor) => {
+      const { people: items = [], cursor: next } = await call('Pages.Requests', { cursor });
+      return { items, cursor: next };
+    }),
+});

@@ -1,0 +1,61 @@
+// Tracks the server's time limits for editing and revoking messages, so that the UI hides actions that
+// would fail.
+
+import { call } from '../api/socket.ts';
+import type { MessageLimitsResponse } from '@kith/sdk/types';
+import { isSecret } from './encryption.ts';
+import { isSaved, moderates, type Dialog } from './dialog.ts';
+import { load, save } from './persist.ts';
+import type { Message } from '@kith/sdk/log';
+import { me } from './state.ts';
+import { onEvent } from './sync.ts';
+import { serverNow, setTime } from './time.ts';
+
+/** `read` is the device time at which the limits were fetched. */
+type Limits = MessageLimitsResponse & { read?: number };
+
+const unlimited = -1;
+
+/** Assume no limits until they are fetched. The server enforces them regardless. */
+let limits: Limits = { edit_ms: unlimited, revoke_direct_ms: unlimited, revoke_group_ms: unlimited };
+
+function learn(said: Limits) {
+  limits = said;
+  if (said.now && said.read) setTime({ server: said.now, device: said.read, speed: said.clock_speed ?? 1 });
+}
+
+void load<Limits>('limits').then((kept) => {
+  if (!limits.now) learn(kept.get('limits') ?? limits);
+});
+onEvent(({ type }) => {
+  if (type !== 'Connected') return;
+  call('Messages.Limits', {}).then(
+    (said) => {
+      learn({ ...said, read: Date.now() });
+      return save('limits', limits);
+    },
+    () => {},
+  ); // Retried on reconnect.
+});
+
+const within = (at: number, ms = 0) => ms === unlimited || (ms > 0 && serverNow() - at <= ms);
+
+/** stillEditable reports whether a message is within the edit time limit. */
+export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);
+
+/** revocable reports whether the user can delete a message for everyone. */
+export function revocable(d: Dialog, message: Message): boolean {
+  const mine = message.by === me.value;
+  if (isSaved(d)) return false;
+  if (isSecret(d.conversation_id)) return true;
+  if (d.peer)
+    return (
+      d.side !== 'ASKED' &&
+      (mine || Boolean(limits.revoke_direct_by_either)) &&
+      within(message.at, limits.revoke_direct_ms)
+    );
+  return moderates(d, 'DELETE_MESSAGES') || (mine && within(message.at, limits.revoke_group_ms));
+}
+
+/** clearable reports whether the user can clear a direct chat's history for both sides. */
+export const clearable = (d: Dialog) => Boolean(d.peer && !d.side && limits.clear_direct);

@@ -1,0 +1,29 @@
+// The user's activity list. It is in the initial bundle because the navigation rail shows its unread
+// badge.
+
+import type { PostNotice } from '@kith/sdk/types';
+import { userResource } from './resource.ts';
+import { dialog } from './state.ts';
+
+interface PostRef {
+  conversation_id?: number;
+  seq?: number;
+}
+export const samePost = (a: PostRef, b: PostRef) => a.conversation_id === b.conversation_id && a.seq === b.seq;
+
+/** unhidden filters out items from tribes and pages that the user has hidden. */
+export const unhidden = <T extends PostRef>(all: readonly T[]) =>
+  all.filter((one) => !dialog(one.conversation_id!)?.settings?.hidden);
+
+export const activity = userResource<readonly PostNotice[]>({
+  key: 'activity',
+  first: [],
+  events: ['ActivityChanged'],
+  ask: async (from) => (await from('Notices.List', {})).notices ?? [],
+  after: (there, { method, request }) =>
+    method === 'Notices.MarkSeen'
+      ? there.map((n) => (!request.conversation_id || samePost(n, request) ? { ...n, unread: false } : n))
+      : there,
+});
+
+export const unreadNotices = () => unhidden(activity.value).filter((n) => n.unread).length;
