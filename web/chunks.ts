@@ -10,15 +10,15 @@ import type { Rolldown } from 'vite';
 const areas = {
   session: 'offline.ts|api|push/alerts.ts|push/offer.tsx',
   'sign-in': 'accounts/sign-in.tsx|legal/onboarding.tsx|start',
-  chat: 'messages|dialogs|files|cards|stickers|search|folders|inline|translate|sponsored|service|store|ui',
+  chat: 'messages|dialogs|files|cards|stickers|search|folders|inline|translate|sponsored|service|components|store|ui',
   encryption: 'encryption',
   calls: 'calls',
-  groups: 'groups|public|rooms|bots',
-  settings: 'profiles|accounts|people|legal|push|premium|payments|import|diagnostics',
+  groups: 'conversation|groups|public|rooms|bots',
+  settings: 'settings|profiles|accounts|people|legal|push|premium|payments|import|diagnostics',
   assistant: 'assistant|catchup',
   nearby: 'nearby|location|map|towns',
   tribes: 'tribes|feed|albums|meetups',
-  cases: 'cases|sanctions|rights|staff|audit|account-cases',
+  cases: 'cases|help|sanctions|rights|staff|audit|account-cases',
   portal: 'portal',
 };
 

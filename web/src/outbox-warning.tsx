@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { titleOf } from './dialogs/list.tsx';
+import { titleOf } from './store/titles.ts';
 import { load, save } from './store/persist.ts';
 import { laneOf, droppedCount, type OutboxItem } from './store/outbox.ts';
 import { dialog } from './store/state.ts';

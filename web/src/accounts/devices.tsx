@@ -12,7 +12,7 @@ import { onEvent } from '../store/sync.ts';
 import { formatTime, formatDateTime, t } from '../i18n/index.ts';
 import { Accessories } from './accessories.tsx';
 import { networkLabel } from './network.ts';
-import { signOut } from '../settings/storage.tsx';
+import { signOut } from './sign-out.tsx';
 
 /** devices lists this device first, then the rest by most recent connection. It is undefined until loaded. */
 export const devices = signal<readonly DeviceItem[] | undefined>(undefined);

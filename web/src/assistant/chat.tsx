@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import type { AssistantItem } from '@kith/sdk/types';
 import { directWith } from '../store/directs.ts';
-import { markUnread } from '../dialogs/menu.ts';
+import { markUnread } from '../store/chat-settings.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { confirm, openSheet, Sheet } from '../ui/sheet.tsx';

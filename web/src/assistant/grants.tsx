@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import type { AssistantItem, Grant, GrantRequest } from '@kith/sdk/types';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';

@@ -5,7 +5,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { AnswerReceipt, AnswerReceiptField, AnswerSource } from '@kith/sdk/types';
-import { authorOf, titleOf } from '../dialogs/list.tsx';
+import { authorOf, titleOf } from '../store/titles.ts';
 import { ChatAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';

@@ -1,7 +1,7 @@
 // Shows a new token. It is never stored on the device.
 
 import type { BotInfo } from '@kith/sdk/types';
-import { Copy } from '../components/join-link.tsx';
+import { Copy } from '../ui/copy.tsx';
 import { t } from '../i18n/index.ts';
 import { CodeBlock } from '../components/text/formatted.tsx';
 import { RowLabel } from '../ui/rows.tsx';

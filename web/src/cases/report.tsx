@@ -18,7 +18,8 @@ import { errorText } from './api.ts';
 import { AttachmentField, useAttachments } from './attachments.tsx';
 import { FormError, TextArea } from './forms.tsx';
 import { strings } from './strings.ts';
-import type { ReportOptions, ReportSender, ReportTarget } from './types.ts';
+import type { ReportSender } from './types.ts';
+import type { ReportOptions, ReportTarget } from '../components/loaders/cases.ts';
 
 type Reason = keyof typeof strings.reasons;
 

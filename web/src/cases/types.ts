@@ -1,6 +1,8 @@
 // Types for the features that open or extend the case screens.
 
-import type { Case, CaseDecision, CaseEntry, SendReportRequest } from '@kith/sdk/types';
+import type { Case, CaseDecision, CaseEntry, SendReportRequest, StaffMemberRole } from '@kith/sdk/types';
+import type { ComponentType } from 'preact';
+import type { IconName } from '../ui/icons.tsx';
 
 export interface CasePanelProps {
   case: Case;
@@ -19,23 +21,15 @@ export interface OutcomeDetailsProps {
   decision: CaseDecision;
 }
 
-/** ReportTarget identifies the reported item. See SendReportRequest. */
-export type ReportTarget = Pick<
-  SendReportRequest,
-  'conversation_id' | 'seq' | 'item_id' | 'user_id' | 'link' | 'room_message'
->;
-
-export interface ReportOptions {
-  /** The user whom the reporter can also block. The default is the target's `user_id`. */
-  author?: string;
-  /** Whether a tribe's moderators receive the report. */
-  inTribe?: boolean;
-  /** Whether the reporter can include earlier messages. */
-  hasEarlier?: boolean;
-  /** For a message request, blocking and including earlier messages are on by default. */
-  isRequest?: boolean;
-}
-
 export type ReportSender = (
   fields: Pick<SendReportRequest, 'request_id' | 'reason' | 'text' | 'include_earlier' | 'attachments'>,
 ) => Promise<unknown>;
+
+/** A Section is a page of the staff area. */
+export interface Section {
+  icon: IconName;
+  /** Any one of these roles shows the section. */
+  roles: StaffMemberRole[];
+  title: () => string;
+  Page: ComponentType;
+}

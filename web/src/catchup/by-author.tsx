@@ -2,7 +2,7 @@
 
 import { call } from '../api/socket.ts';
 import type { FoundMessage } from '@kith/sdk/types';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { ChatAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Origin } from '../messages/origin.tsx';
 import { toComment } from '../route.ts';

@@ -1,7 +1,7 @@
 // The parts of a conversation's digest: message counts by author, topics and highlighted messages.
 
 import type { Highlight, HighlightReason, MissedResponse } from '@kith/sdk/types';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet } from '../ui/sheet.tsx';

@@ -2,7 +2,7 @@
 // have changed.
 
 import type { Quote } from '@kith/sdk/types';
-import { authorOf } from '../dialogs/list.tsx';
+import { authorOf } from '../store/titles.ts';
 import { toChat, toComment, toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';

@@ -2,7 +2,7 @@
 
 import { call, connected } from '../api/socket.ts';
 import type { ReminderItem } from '@kith/sdk/types';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { Icon } from '../ui/icons.tsx';
 import { pending, enqueue } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';

@@ -1,7 +1,7 @@
 // Builds and parses join links: plain links to open chats, and invite links with a token.
 
-import { useSignal } from '@preact/signals';
 import { toChat, toInvite, toUsername } from '../route.ts';
+import { Copy } from '../ui/copy.tsx';
 import { t } from '../i18n/index.ts';
 
 const within = (conversation: number, token?: string) => `${toChat(conversation)}${token ? `/join/${token}` : ''}`;
@@ -35,17 +35,4 @@ export function Link({ conversation, token }: { conversation: number; token?: st
       <Copy text={link} />
     </li>
   );
-}
-
-export function Copy({ text }: { text: string }) {
-  const copied = useSignal(false);
-  const copy = async () => {
-    await navigator.clipboard.writeText(text);
-    copied.value = true;
-  };
-  return navigator.clipboard ? (
-    <button type="button" class="button little" aria-live="polite" onClick={() => void copy()}>
-      {copied.value ? t.copied : t.copy}
-    </button>
-  ) : null;
 }

@@ -1,6 +1,6 @@
 // Per-chat notification settings.
 
-import { mute, muteChoices, mutedUntilLabel, muteFor } from '../dialogs/menu.ts';
+import { mute, muteChoices, mutedUntilLabel, muteFor } from '../store/chat-settings.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { Select, Switch } from '../ui/rows.tsx';
 import { isMuted, type Dialog } from '../store/dialog.ts';

@@ -1,7 +1,6 @@
 import { t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
-import { report } from './loaders/cases.ts';
-import type { ReportTarget } from '../cases/types.ts';
+import { report, type ReportTarget } from './loaders/cases.ts';
 
 /** ReportRow is the "Report" row of a profile or of a chat's details. */
 export const ReportRow = ({ hasEarlier, ...target }: ReportTarget & { hasEarlier?: boolean }) => (

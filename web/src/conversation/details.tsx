@@ -1,7 +1,7 @@
 // The chat details screen, with settings and members on the left and the profile card on the right.
 
 import { useEffect, useRef } from 'preact/hooks';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { isSecret } from '../store/encryption.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';

@@ -10,7 +10,7 @@ import { discard, enqueue, pending } from '../store/outbox.ts';
 import { dialog, person } from '../store/state.ts';
 import { Switch } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import { titleOf } from './list.tsx';
+import { titleOf } from '../store/titles.ts';
 
 /** confirmClear deletes a chat's messages for the user and, if they choose, for the peer. */
 export function confirmClear(d: Dialog, deleteChat: boolean) {

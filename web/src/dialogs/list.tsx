@@ -8,7 +8,6 @@ import type { ChatFolder } from '@kith/sdk/types';
 import { hasEncryptedChats, loadChatScreens, Lock } from '../components/loaders/encryption.tsx';
 import {
   hasPosts,
-  isBot,
   isMuted,
   isSaved,
   isService,
@@ -17,8 +16,8 @@ import {
   type Dialog,
   type Folder,
 } from '../store/dialog.ts';
-import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
-import { isMessage, type Message } from '@kith/sdk/log';
+import { archived, chats, me, nameOf, person, requests } from '../store/state.ts';
+import type { Message } from '@kith/sdk/log';
 import { pending } from '../store/outbox.ts';
 import { hasSynced } from '../store/sync.ts';
 import { chatsIn, folderList, loadFolderSheets } from '../folders/state.ts';
@@ -36,26 +35,9 @@ import { showsResults, endSearch, filtered, filters, searching, searchText } fro
 import { formatShortTime, formatNumber, t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { chatMenu } from './menu.ts';
+import { titleOf } from '../store/titles.ts';
+import { wasRead, Ticks } from '../components/read-status.tsx';
 import { typingIn } from './typing.ts';
-
-/** whose returns the peer of a direct chat or the owner of a page. */
-export const whose = (d: Dialog) => d.peer || d.info?.page_of;
-
-export const titleOf = (d: Dialog) =>
-  isSaved(d)
-    ? t.savedMessages
-    : isService(d)
-      ? t.serviceChat
-      : whose(d)
-        ? nameOf(person(whose(d)!))
-        : d.info?.name || t.unnamed;
-
-/**
- * authorOf returns the name to show as a message's author. Without an author ID, it returns the channel's
- * title for posts and "Deleted account" otherwise.
- */
-export const authorOf = (d: Dialog, { by = '', body }: { by?: string; body: { system?: boolean } }) =>
-  body.system ? t.system : by || !hasPosts(d) ? nameOf(person(by)) : titleOf(d);
 
 const kinds = {
   all: () => true,
@@ -347,35 +329,6 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
         </span>
       </span>
     </a>
-  );
-}
-
-/**
- * readThrough returns the highest seq that another member has read. Groups do not broadcast read markers,
- * so it assumes that a sender has read all earlier messages.
- */
-export const readThrough = (d: Dialog) =>
-  d.peer
-    ? (d.state?.peer_read ?? 0)
-    : (log(d.conversation_id!).value.rows.findLast(
-        (r) => isMessage(r) && r.by !== me.value && !r.body.system && !isBot(r.by),
-      )?.seq ?? 1) - 1;
-
-/**
- * wasRead reports whether another member has read a message. It returns undefined for incoming messages,
- * posts and messages to a bot, which show no read status.
- */
-export const wasRead = (d: Dialog, message: Message, through?: number) =>
-  message.by !== me.value || hasPosts(d) || isBot(d.peer) ? undefined : message.seq <= (through ?? readThrough(d));
-
-/** Ticks shows whether an outgoing message is sent or read. */
-export function Ticks({ read }: { read?: boolean }) {
-  if (read === undefined) return null;
-  return (
-    <>
-      <Icon name={read ? 'read' : 'check'} small />
-      <span class="sr">{read ? t.read : t.sent}</span>
-    </>
   );
 }
 

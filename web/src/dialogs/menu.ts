@@ -9,42 +9,10 @@ import { isAssistant, isMuted, isSaved, isUnread, isService, type Dialog } from 
 import { isEncrypted } from '../store/encrypted.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog, chats, person } from '../store/state.ts';
-import { serverNow } from '../store/time.ts';
 import { menuPosition, openMenu, type MenuItem, type MenuPosition } from '../ui/menu.tsx';
-import { formatDuration, formatFutureTime, t } from '../i18n/index.ts';
+import { t } from '../i18n/index.ts';
+import { updateSetting, mute, muteFor, muteChoices, mutedUntilLabel, markUnread } from '../store/chat-settings.ts';
 import { isRequested, isTranslatable, loadTranslationView } from '../components/loaders/translate.ts';
-
-type Settings = NonNullable<Dialog['settings']>;
-
-/** set updates a chat setting optimistically, and rolls it back if the server rejects the change. */
-function set<K extends keyof Settings>(d: Dialog, key: K, value: Settings[K], told: Promise<unknown>) {
-  const show = (now?: Settings[K]) =>
-    updateDialog(d.conversation_id!, (old) => ({ ...old, settings: { ...old.settings, [key]: now } }));
-  show(value);
-  told.catch(() => show(d.settings?.[key]));
-}
-
-/** forever is January 1, 3000, in Unix ms. It mutes a chat indefinitely. */
-const forever = 32_503_680_000_000;
-
-export const mute = (d: Dialog, until: number) =>
-  set(d, 'muted_until', until, enqueue('Dialogs.SetMuted', { conversation_id: d.conversation_id!, until }));
-
-/** muteFor mutes a chat for a number of seconds, which may be Infinity. */
-export const muteFor = (d: Dialog, seconds: number) =>
-  mute(d, Math.min(forever, Math.round(serverNow() + seconds * 1000)));
-
-/** muteChoices returns the mute durations in seconds, with their labels. */
-export const muteChoices = () =>
-  [3600, 8 * 3600, 7 * 86_400, Infinity].map(
-    (s) => [s, s < Infinity ? t.muteFor(formatDuration(s)) : t.muteAlways] as const,
-  );
-
-/** mutedUntilLabel says when a timed mute ends. It returns undefined for other chats. */
-export function mutedUntilLabel(d: Dialog) {
-  const until = d.settings?.muted_until ?? 0;
-  return isMuted(d) && until < forever ? t.mutedUntil(formatFutureTime(until)) : undefined;
-}
 
 /** muteItem returns the menu item that unmutes a chat, or opens a menu of durations at `place`. */
 export const muteItem = (
@@ -70,11 +38,6 @@ export const muteItem = (
             back,
           ),
       };
-
-export function markUnread(d: Dialog, unread: boolean) {
-  if (unread !== Boolean(d.settings?.unread_mark))
-    set(d, 'unread_mark', unread, enqueue('Dialogs.MarkUnread', { conversation_id: d.conversation_id!, unread }));
-}
 
 /** secretChatItem returns the menu item that sets a secret chat's timer, or starts a secret chat from a direct chat. */
 function secretChatItem({ conversation_id: chat = 0, peer, side }: Dialog, place: MenuPosition): MenuItem | false {
@@ -110,7 +73,7 @@ export function chatMenu(event: Event, d: Dialog) {
       name: pinned ? t.unpin : t.pin,
       act() {
         const place = pinned ? 0 : pins + 1;
-        set(d, 'pinned', place, enqueue('Dialogs.SetPinned', { conversation_id, place }));
+        updateSetting(d, 'pinned', place, enqueue('Dialogs.SetPinned', { conversation_id, place }));
       },
     },
     !isSaved(d) && muteItem(d, menuPosition(event)),
@@ -146,7 +109,12 @@ export function chatMenu(event: Event, d: Dialog) {
       icon: 'box',
       name: archived ? t.unarchive : t.toArchive,
       act: () =>
-        set(d, 'archived', !archived, enqueue('Dialogs.SetArchived', { conversation_id, archived: !archived })),
+        updateSetting(
+          d,
+          'archived',
+          !archived,
+          enqueue('Dialogs.SetArchived', { conversation_id, archived: !archived }),
+        ),
     },
     isTranslatable(d) && {
       icon: 'globe',

@@ -6,7 +6,7 @@ import { isSpambot, SpambotRow } from '../components/spambot.tsx';
 import { throttled } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage, Text, TextEntity } from '@kith/sdk/types';
 import { directWith } from '../store/directs.ts';
-import { authorOf, titleOf } from './list.tsx';
+import { authorOf, titleOf } from '../store/titles.ts';
 import { ChatAvatar, GroupAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { UserBadge } from '../ui/badge.tsx';

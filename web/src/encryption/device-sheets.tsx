@@ -5,7 +5,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { showStepInSheet } from '../accounts/step.tsx';
 import { KithError } from '../api/socket.ts';
-import { Copy } from '../components/join-link.tsx';
+import { Copy } from '../ui/copy.tsx';
 import { t } from '../i18n/index.ts';
 import { compactNumber } from '../i18n/digits.ts';
 import { QRCode } from '../ui/qr-code.tsx';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { formatDuration, t } from '../i18n/index.ts';
 import { closeChat, navigate, toChat, toSettings } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';

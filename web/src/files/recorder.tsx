@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { lastError } from '../store/outbox.ts';

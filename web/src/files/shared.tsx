@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import { authorOf, titleOf } from '../dialogs/list.tsx';
+import { authorOf, titleOf } from '../store/titles.ts';
 import { usePages } from '../store/pagination.ts';
 import { Icon } from '../ui/icons.tsx';
 import { toChat } from '../route.ts';

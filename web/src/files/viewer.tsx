@@ -6,7 +6,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { FilePlace } from '@kith/sdk/types';
-import { authorOf } from '../dialogs/list.tsx';
+import { authorOf } from '../store/titles.ts';
 import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet, showModal, openSheet } from '../ui/sheet.tsx';

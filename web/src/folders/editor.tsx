@@ -2,10 +2,10 @@
 
 import { useSignal } from '@preact/signals';
 import type { ChatFolder, FolderRules } from '@kith/sdk/types';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { isSecret } from '../store/encryption.ts';
 import { t } from '../i18n/index.ts';
-import { ChatChecklist } from '../messages/forward-sheet.tsx';
+import { ChatChecklist } from '../components/chat-checklist.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { archived, chats } from '../store/state.ts';
 import { RowLabel, Switch } from '../ui/rows.tsx';

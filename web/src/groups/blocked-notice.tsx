@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import { Icon } from '../ui/icons.tsx';
-import { blocked } from '../people/blocked.tsx';
+import { blocked } from '../store/blocked.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';

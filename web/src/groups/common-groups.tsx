@@ -1,7 +1,7 @@
 // Lists the groups shared with another user.
 
 import { useEffect } from 'preact/hooks';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';
 import { toChat } from '../route.ts';
 import { t } from '../i18n/index.ts';

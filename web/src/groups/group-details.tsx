@@ -6,7 +6,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { openSheet } from '../ui/sheet.tsx';
-import { isAdmin, may } from '../messages/actions.tsx';
+import { isAdmin, may } from '../store/permissions.ts';
 import { nearbyEnabled } from '../store/nearby.ts';
 import { PublicLink } from '../public/settings.tsx';
 import { MuteSettings } from '../components/mute-settings.tsx';

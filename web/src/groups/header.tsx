@@ -1,7 +1,7 @@
 // The profile card of a group or channel, shown on the details and join screens.
 
 import type { ComponentChildren } from 'preact';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { memberCountLabel } from './presence.ts';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { call, connected, type KithError } from '../api/socket.ts';
-import { may } from '../messages/actions.tsx';
+import { may } from '../store/permissions.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { fetchAllPages } from '../store/resource.ts';

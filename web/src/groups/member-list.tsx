@@ -13,7 +13,7 @@ import { Icon } from '../ui/icons.tsx';
 import { openMenu, type MenuItem } from '../ui/menu.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
-import { isAdmin, may } from '../messages/actions.tsx';
+import { isAdmin, may } from '../store/permissions.ts';
 import { openPerson } from '../components/loaders/profiles.tsx';
 import { subscribePresence, presenceLabel } from '../store/presence.ts';
 import { isAssistant, isBot, type Dialog } from '../store/dialog.ts';

@@ -4,7 +4,7 @@
 import { useSignal, type Signal } from '@preact/signals';
 import type { GetGroupResponse } from '@kith/sdk/types';
 import { Lazy } from '../ui/lazy.tsx';
-import { isAdmin } from '../messages/actions.tsx';
+import { isAdmin } from '../store/permissions.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { formatDuration, formatNumber, t } from '../i18n/index.ts';
 import { Members } from './member-list.tsx';

@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { subscribePresence } from '../store/presence.ts';
 import { isSaved, isService, type Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';

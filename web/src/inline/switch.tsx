@@ -1,8 +1,8 @@
 // Buttons that start an inline query.
 
 import type { KeyboardButton } from '@kith/sdk/types';
-import { titleOf } from '../dialogs/list.tsx';
-import { may } from '../messages/actions.tsx';
+import { titleOf } from '../store/titles.ts';
+import { may } from '../store/permissions.ts';
 import { navigate, toChat } from '../route.ts';
 import { botUsername, isAssistant } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';

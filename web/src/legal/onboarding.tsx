@@ -7,7 +7,7 @@ import { httpCall } from '../api/http.ts';
 import type { KithError } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
 import type { GetTermsResponse } from '@kith/sdk/types';
-import { signOut } from '../settings/storage.tsx';
+import { signOut } from '../accounts/sign-out.tsx';
 import { language, formatDateTime, t } from '../i18n/index.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { DataExportOverHttp } from './data-export.tsx';

@@ -3,7 +3,7 @@
 
 import { signal } from '@preact/signals';
 import type { OwnLiveResponseItem as Item } from '@kith/sdk/types';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { formatDistance } from '../map/distance.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet } from '../ui/sheet.tsx';

@@ -4,7 +4,7 @@
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { call, connected, type KithError } from '../api/socket.ts';
-import { Copy } from '../components/join-link.tsx';
+import { Copy } from '../ui/copy.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';

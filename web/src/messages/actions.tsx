@@ -1,9 +1,8 @@
-// The message context menu and its permission checks.
+// The message context menu.
 
-import { isSaved, moderates, rank, isService, type Dialog } from '../store/dialog.ts';
+import { isSaved, moderates, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
-import type { Message } from '@kith/sdk/log';
-import { without } from '@kith/sdk/log';
+import { type Message, without } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
@@ -31,24 +30,11 @@ import { revocable } from '../store/message-limits.ts';
 import { isPinned, setPinned } from './pins.tsx';
 import { isOver, isPoll, pollState } from './polls.ts';
 import { hasReactions, react } from './reactions.tsx';
+import { may } from '../store/permissions.ts';
 import { openParticipants } from './open-participants.ts';
 
 /** The quick reactions at the top of the menu. */
 const quick = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
-
-type Permission = 'send' | 'invite' | 'change_info' | 'pin';
-
-/** may reports whether the user has a permission in a conversation. */
-export function may(d: Dialog, act: Permission): boolean {
-  if (d.visitor || (act === 'pin' && isEncrypted(d.conversation_id))) return false;
-  if (d.peer) return d.side !== 'CLOSED';
-  if (d.info?.custom_rights)
-    return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Permission>));
-  const least = d.info?.permissions?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
-  return rank[d.info?.role ?? 'MEMBER'] >= rank[least];
-}
-
-export const isAdmin = (d: Dialog) => rank[d.info?.role ?? 'MEMBER'] >= rank.ADMIN;
 
 export function messageMenu(event: Event, d: Dialog, message: Message) {
   const conversation = d.conversation_id!;

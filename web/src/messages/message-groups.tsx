@@ -12,7 +12,7 @@ import type { Message } from '@kith/sdk/log';
 import type { OutboxItem } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { openMissed } from '../components/loaders/catchup.ts';
-import { readThrough, wasRead } from '../dialogs/list.tsx';
+import { readThrough, wasRead } from '../components/read-status.tsx';
 import { isGroupOrChannel } from './activity.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Lazy } from '../ui/lazy.tsx';

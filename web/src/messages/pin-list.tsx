@@ -3,13 +3,13 @@
 import { enqueue } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import type { Message } from '@kith/sdk/log';
-import { authorOf } from '../dialogs/list.tsx';
+import { authorOf } from '../store/titles.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { formatShortTime, t } from '../i18n/index.ts';
-import { may } from './actions.tsx';
+import { may } from '../store/permissions.ts';
 import { PreviewText } from '../components/text/bidi.tsx';
 import { pins, setPinned } from './pins.tsx';
 

@@ -8,7 +8,7 @@ import type { Message } from '@kith/sdk/log';
 import { me } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { formatFutureTime, formatDateTime, formatNumber, t } from '../i18n/index.ts';
-import { isAdmin } from './actions.tsx';
+import { isAdmin } from '../store/permissions.ts';
 import { pollOf } from '../components/text/preview.ts';
 import { fetchPolls, toggleOption, isOver, optionsIn, pollState, vote } from './polls.ts';
 import { openParticipants } from './open-participants.ts';

@@ -5,7 +5,7 @@ import type { Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
-import { authorOf } from '../dialogs/list.tsx';
+import { authorOf } from '../store/titles.ts';
 import { captionOf } from '../store/message-content.ts';
 import { isSecret } from '../store/encryption.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -4,8 +4,7 @@
 import { signal } from '@preact/signals';
 import { connected, KithError } from '../api/socket.ts';
 import { savedPlaces } from '../store/persist.ts';
-import { fixes, nearby, loadLocalState, localStateVersion, type LocalState } from '../store/nearby.ts';
-import type { Fix } from './stays.ts';
+import { fixes, nearby, loadLocalState, localStateVersion, type LocalState, type Fix } from '../store/nearby.ts';
 
 function remember(more: LocalState) {
   savedPlaces.put(JSON.stringify({ ...loadLocalState(), ...more }));

@@ -3,7 +3,8 @@ import areas from '../../../geo/testdata/areas.tsv?raw';
 import vectors from '../../../geo/testdata/stays.tsv?raw';
 import { centerOf, outlineOf } from './outlines.ts';
 import { distanceKm } from './spots.ts';
-import { cellFor, isPrivate, type Fix, type Stays } from './stays.ts';
+import { cellFor, isPrivate } from './stays.ts';
+import type { Fix, Stays } from '../store/nearby.ts';
 
 const rows = (text: string) =>
   text

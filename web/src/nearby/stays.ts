@@ -2,33 +2,8 @@
 // location noise near a cell border would flip the reported cell, and an observer could use the flips to
 // pinpoint the user's home. This is a port of geo/stays.go and shares its test vectors.
 
+import type { Fix, Stay, Stays } from '../store/nearby.ts';
 import { cellToParent, getResolution, greatCircleDistance, latLngToCell } from 'h3-js';
-
-/**
- * A Fix is a geolocation reading. Coordinates are in degrees, `accuracy` in meters, and `at` in Unix
- * milliseconds.
- */
-export interface Fix {
-  lat: number;
-  lng: number;
-  accuracy: number;
-  at: number;
-}
-
-/**
- * A Stay is a remembered place, with the coordinates of its first fix and the time of its latest one.
- * `fixes` starts counting once the device has been there for leastStay. Until then the stay is
- * provisional: `at` keeps the time of the first fix, and the stay is discarded if the device moves on.
- */
-interface Stay extends Fix {
-  cell: string;
-  fixes: number;
-}
-
-export interface Stays {
-  known?: readonly Stay[]; // Ordered by last visit, oldest first.
-  said?: string; // The cell reported for the latest fix.
-}
 
 const finest = 8;
 const coarsest = 5;

@@ -1,37 +1,14 @@
 // The list of blocked users. Users are not notified when they are blocked.
 
-import type { BlockedPerson } from '@kith/sdk/types';
 import { peoplePickerSheet } from '../components/people-picker.tsx';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { moveFocus } from '../ui/keyboard.ts';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { nameOf, person } from '../store/state.ts';
-import { serverNow } from '../store/time.ts';
 import { formatShortTime, t } from '../i18n/index.ts';
+import { blocked } from '../store/blocked.ts';
 import { strings } from './strings.ts';
-
-/** applyAction optimistically applies a pending action to the block list, which is sorted newest first. */
-export function applyAction(blocked: readonly BlockedPerson[], { method, request }: Action): readonly BlockedPerson[] {
-  if (method !== 'Privacy.Block' && method !== 'Privacy.Unblock') return blocked;
-  const others = blocked.filter((b) => b.user_id !== request.user_id);
-  return method === 'Privacy.Block' ? [{ user_id: request.user_id, at: serverNow() }, ...others] : others;
-}
-
-export const blocked = userResource<readonly BlockedPerson[]>({
-  key: 'blocked',
-  first: [],
-  after: applyAction,
-  events: ['PersonBlocked', 'PersonUnblocked'],
-  ask: async (call) =>
-    [
-      ...(await fetchAllPages(async (cursor) => {
-        const { people: items = [], cursor: next } = await call('Privacy.Blocked', { cursor });
-        return { items, cursor: next };
-      })),
-    ].sort((a, b) => b.at! - a.at!),
-});
 
 const block = (ids: readonly string[]) => {
   for (const user_id of ids) void blocked.does('Privacy.Block', { user_id }).catch(() => {});

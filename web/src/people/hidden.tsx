@@ -1,6 +1,6 @@
 // The list of hidden chats, which appear nowhere else.
 
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';

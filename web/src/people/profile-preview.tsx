@@ -12,7 +12,7 @@ import { closeSheet, openSheet } from '../ui/sheet.tsx';
 import { nearbyEnabled } from '../store/nearby.ts';
 import { ProfileHeader } from './person.tsx';
 import { me, nameOf, person } from '../store/state.ts';
-import { blocked } from './blocked.tsx';
+import { blocked } from '../store/blocked.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { callsEnabled } from '../components/loaders/calls.ts';
 import { asksGender, rules, type RuleAudience, type RuleAction } from './rules.ts';

@@ -14,7 +14,7 @@ import { Field, Form, PageHeader, showSheet, Warning } from './components.tsx';
 import { command, path } from './state.ts';
 import { strings } from './strings.ts';
 
-export const signOut = () => void import('../settings/storage.tsx').then((m) => m.signOut());
+export const signOut = () => void import('../accounts/sign-out.tsx').then((m) => m.signOut());
 
 const languageOptions = Object.entries(languages) as [Language, string][];
 

@@ -1,7 +1,7 @@
 // Shows a chat's public link.
 
 import type { GetGroupResponse } from '@kith/sdk/types';
-import { Copy } from '../components/join-link.tsx';
+import { Copy } from '../ui/copy.tsx';
 import { toUsername } from '../route.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';

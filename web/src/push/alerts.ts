@@ -3,7 +3,7 @@
 
 import { effect, untracked } from '@preact/signals';
 import type { Message } from '@kith/sdk/log';
-import { authorOf, titleOf } from '../dialogs/list.tsx';
+import { authorOf, titleOf } from '../store/titles.ts';
 import { isSecret } from '../store/encryption.ts';
 import { previewText } from '../components/text/preview.ts';
 import { navigate, route, toChat } from '../route.ts';

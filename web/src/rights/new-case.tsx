@@ -5,7 +5,7 @@ import type { OpenCaseRequest } from '@kith/sdk/types';
 import { findUser } from '../cases/find-user.ts';
 import { TextArea, useCommand } from '../cases/forms.tsx';
 import { navigate, toStaff } from '../route.ts';
-import type { Section } from '../staff/sections.ts';
+import type { Section } from '../cases/types.ts';
 import { Radio, Rows, Select, Switch } from '../ui/rows.tsx';
 import { Input, rightOptions } from './controls.tsx';
 import { strings } from './strings.ts';

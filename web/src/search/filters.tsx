@@ -1,7 +1,7 @@
 // The filter bar below the search field. Frequent contacts are also shown while the search is empty.
 
 import { useEffect } from 'preact/hooks';
-import { titleOf } from '../dialogs/list.tsx';
+import { titleOf } from '../store/titles.ts';
 import { acquaintances, loadAcquaintances } from '../store/acquaintances.ts';
 import { Icon } from '../ui/icons.tsx';
 import { archived, chats, dialog, me, nameOf, person, tribes } from '../store/state.ts';

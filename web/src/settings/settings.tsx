@@ -20,7 +20,8 @@ import { Appearance, Language } from './display.tsx';
 import { ProfileHeader } from '../people/person.tsx';
 import { Profile } from '../profiles/profile.tsx';
 import { Shortcuts } from './shortcuts.tsx';
-import { estimateStorage, storageUsage, StorageSettings, signOut } from './storage.tsx';
+import { estimateStorage, storageUsage, StorageSettings } from './storage.tsx';
+import { signOut } from '../accounts/sign-out.tsx';
 
 interface Page {
   icon: IconName;

@@ -6,7 +6,7 @@ import { call, connected } from '../api/socket.ts';
 import type { ChannelTopicTopic, GetChannelTopicResponse } from '@kith/sdk/types';
 import { formatNumber } from '../i18n/index.ts';
 import { enqueue } from '../store/outbox.ts';
-import { languageName } from '../translate/strings.ts';
+import { languageName } from '../i18n/language-name.ts';
 import { Rows, Select } from '../ui/rows.tsx';
 import { strings } from './strings.ts';
 

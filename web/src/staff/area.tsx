@@ -15,7 +15,8 @@ import { moveFocus } from '../ui/keyboard.ts';
 import { CaseView } from './case-view.tsx';
 import { showShortcuts } from './keys.tsx';
 import { NoAccess, Queue, type QueueHandle } from './queue.tsx';
-import { sections, type Section } from './sections.ts';
+import { sections } from './sections.ts';
+import type { Section } from '../cases/types.ts';
 import { strings } from './strings.ts';
 import './staff.css';
 

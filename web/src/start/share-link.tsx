@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected, type KithError } from '../api/socket.ts';
-import { Copy } from '../components/join-link.tsx';
+import { Copy } from '../ui/copy.tsx';
 import { t } from '../i18n/index.ts';
 import { fetchPersonalLink, type PersonalLink } from './personal-link.ts';
 import { enqueue } from '../store/outbox.ts';

@@ -3,7 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import type { StickerPack } from '@kith/sdk/types';
-import { Copy } from '../components/join-link.tsx';
+import { Copy } from '../ui/copy.tsx';
 import { t } from '../i18n/index.ts';
 import { enqueue } from '../store/outbox.ts';
 import { closeMenu } from '../ui/menu.tsx';

@@ -1,5 +1,4 @@
-// Tracks whether the user is visible in Nearby. This is the only file in this directory that is in the
-// initial bundle.
+// Tracks whether the user is visible in Nearby. This module is in the initial bundle.
 
 import { computed, effect, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
@@ -8,7 +7,6 @@ import { savedPlaces } from './persist.ts';
 import { userResource } from './resource.ts';
 import { outbox, type OutboxItem } from './outbox.ts';
 import { onEvent } from './sync.ts';
-import type { Fix, Stays } from '../nearby/stays.ts';
 
 /** purpose identifies the consent to appear in Nearby. */
 export const purpose = 'nearby';
@@ -123,3 +121,29 @@ onEvent((event) => {
     ); // Retried on reconnect.
   }
 });
+
+/**
+ * A Fix is a geolocation reading. Coordinates are in degrees, `accuracy` in meters, and `at` in Unix
+ * milliseconds.
+ */
+export interface Fix {
+  lat: number;
+  lng: number;
+  accuracy: number;
+  at: number;
+}
+
+/**
+ * A Stay is a remembered place, with the coordinates of its first fix and the time of its latest one.
+ * `fixes` starts counting once the device has been there long enough. Until then the stay is
+ * provisional: `at` keeps the time of the first fix, and the stay is discarded if the device moves on.
+ */
+export interface Stay extends Fix {
+  cell: string;
+  fixes: number;
+}
+
+export interface Stays {
+  known?: readonly Stay[]; // Ordered by last visit, oldest first.
+  said?: string; // The cell reported for the latest fix.
+}

@@ -1,4 +1,4 @@
-// Hooks that fetch tribe content and refetch it when an event makes it stale. The content is never stored
+// Hooks that fetch content and refetch it when an event makes it stale. The content is never stored
 // on the device, because the server checks access on every read.
 
 import { useSignal } from '@preact/signals';

@@ -13,7 +13,8 @@ import { lastError } from '../store/outbox.ts';
 import { language, t } from '../i18n/index.ts';
 import { requested, targetLanguage } from '../components/loaders/translate.ts';
 import { fetchOffer, chooseLanguage, offer, setRequested } from './requests.ts';
-import { languageName, strings } from './strings.ts';
+import { strings } from './strings.ts';
+import { languageName } from '../i18n/language-name.ts';
 
 /** errorMessage returns an error's message. Network errors have none, so it falls back to "no connection". */
 export const errorMessage = (no: unknown) => (no as KithError).message || strings.noConnection;

@@ -11,7 +11,8 @@ import { errorMessage, toggle } from './consent.tsx';
 import { fetchResult, results } from './requests.ts';
 import { targetLanguage } from '../components/loaders/translate.ts';
 import './translate.css';
-import { languageName, strings } from './strings.ts';
+import { strings } from './strings.ts';
+import { languageName } from '../i18n/language-name.ts';
 
 export { toggle };
 

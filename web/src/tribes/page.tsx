@@ -1,7 +1,8 @@
 // A user's page. It works like a tribe with a single author, and uses the same post components.
 
 import { useEffect } from 'preact/hooks';
-import { chatMenu, markUnread } from '../dialogs/menu.ts';
+import { chatMenu } from '../dialogs/menu.ts';
+import { markUnread } from '../store/chat-settings.ts';
 import { memberCountLabel } from '../groups/presence.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { report } from '../components/loaders/cases.ts';

@@ -6,7 +6,7 @@ import type { CallRecord } from '@kith/sdk/types';
 import { isSecret } from '../../store/encryption.ts';
 import { formatList, t } from '../../i18n/index.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
-import { may } from '../../messages/actions.tsx';
+import { may } from '../../store/permissions.ts';
 import { isAssistant, isBot, isMissedCall, type Dialog } from '../../store/dialog.ts';
 import { me, nameOf, person } from '../../store/state.ts';
 import { Icon } from '../../ui/icons.tsx';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { titleOf } from '../../dialogs/list.tsx';
+import { titleOf } from '../../store/titles.ts';
 import { formatPlayTime } from '../../i18n/play-time.ts';
 import { dialog } from '../../store/state.ts';
 import { ChatAvatar } from '../../ui/avatar.tsx';

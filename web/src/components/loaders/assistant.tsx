@@ -1,4 +1,4 @@
-// Assistant support for ordinary chats. This is the only file of this directory in the initial bundle.
+// Assistant support for ordinary chats.
 
 import { signal } from '@preact/signals';
 import type { TextEntity } from '@kith/sdk/types';

@@ -1,4 +1,4 @@
-// Entry points for catch-up and reminders. This is the only file of this directory in the initial bundle.
+// Entry points for catch-up and reminders.
 
 import { userResource } from '../../store/resource.ts';
 
