@@ -63,7 +63,7 @@ function App() {
       ) : null}
       {reminderDue.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="ReminderBanner" quiet />}
       <div
-        class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || at.at === 'public' || at.at === 'invite' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`}
+        class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide assistant-section' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || at.at === 'public' || at.at === 'invite' || ('page' in at && at.page) || ('who' in at && at.who) ? ' detail-open' : ''}`}
         key={language.value}
       >
         <NavRail />
@@ -111,7 +111,7 @@ function NavRail() {
       <a href="#/" class="home" aria-label="Kith">
         <Logo />
       </a>
-      <a class="go" href="#/" aria-current={here(at === 'chats' || at === 'chat' || at === 'public')}>
+      <a class="rail-link" href="#/" aria-current={here(at === 'chats' || at === 'chat' || at === 'public')}>
         <Icon name="chats" />
         <span>{t.chats}</span>
         {waiting > 0 && (
@@ -121,7 +121,7 @@ function NavRail() {
           </span>
         )}
       </a>
-      <a class="go" href={toTribe()} aria-current={here(at === 'tribes')}>
+      <a class="rail-link" href={toTribe()} aria-current={here(at === 'tribes')}>
         <Icon name="tribes" />
         <span>{t.tribes}</span>
         {(tribes.value.some((d) => d.state?.unread && !isMuted(d)) || unreadNotices() > 0) && (
@@ -130,7 +130,7 @@ function NavRail() {
           </span>
         )}
       </a>
-      <a class="go" href={toPerson()} aria-current={here(at === 'people')}>
+      <a class="rail-link" href={toPerson()} aria-current={here(at === 'people')}>
         <Icon name="people" />
         <span>{t.people}</span>
         {asked > 0 && (
@@ -140,12 +140,12 @@ function NavRail() {
           </span>
         )}
       </a>
-      <a class="go" href={toAsk()} aria-current={here(at === 'ask')}>
+      <a class="rail-link" href={toAsk()} aria-current={here(at === 'ask')}>
         <Icon name="ask" />
         <span>{t.ask}</span>
       </a>
       {nearbyEnabled.value && (
-        <a class="go" href={toNearby} aria-current={here(at === 'nearby')}>
+        <a class="rail-link" href={toNearby} aria-current={here(at === 'nearby')}>
           <Icon name="nearby" />
           <span>{t.nearby}</span>
           {nearby.value?.area && (
@@ -157,12 +157,12 @@ function NavRail() {
       )}
       <span class="rest" />
       {staffRoles.value.length > 0 && (
-        <a class="go staff-link" href={toStaff()} aria-current={here(at === 'staff')}>
+        <a class="rail-link staff-link" href={toStaff()} aria-current={here(at === 'staff')}>
           <Icon name="staff" />
           <span>{t.staff}</span>
         </a>
       )}
-      <a class="go" href={toSettings()} aria-current={here(at === 'settings')}>
+      <a class="rail-link" href={toSettings()} aria-current={here(at === 'settings')}>
         <Icon name="settings" />
         <span>{t.settings}</span>
         {unreadCases.value > 0 && (
@@ -198,9 +198,9 @@ function Chat() {
     );
   if (!dialog)
     return (
-      <section class="talk empty">
+      <section class="main-pane empty">
         {dialogs.value.size > 0 && (
-          <div class="nothing grow">
+          <div class="empty-state grow">
             <Icon name="chats" />
             <h2>{t.chooseChat}</h2>
           </div>

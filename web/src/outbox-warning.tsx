@@ -26,9 +26,9 @@ export function OutboxWarning() {
     void save('warned', (droppedCount.value = rest.length));
   };
   return (
-    <div class="strip" role="alert">
+    <div class="banner" role="alert">
       <Icon name="warn" small />
-      <div class="grow undone" tabIndex={0}>
+      <div class="grow outbox-warning" tabIndex={0}>
         {t.mayBeUndone}
         {change && <Change of={change} />}
       </div>

@@ -153,7 +153,7 @@ withAccounts(
   'a new user creates a group with a photo, and a friend signs up through its link',
   [],
   async ({ device }) => {
-    const photoIn = ({ page }) => page.locator('.talk img[src^="blob:"]').first().waitFor();
+    const photoIn = ({ page }) => page.locator('.main-pane img[src^="blob:"]').first().waitFor();
     const ann = await device({ ...phone, permissions: ['clipboard-read', 'clipboard-write'] });
     await ann.byCode();
     await ann.namesHerself();
@@ -710,7 +710,7 @@ withAccounts('a new password guards the username, and offers to sign out the oth
   const renames = async (who, name) => {
     await who.goes('#/settings/profile');
     await who.page.getByRole('textbox', { name: 'Username' }).fill(name);
-    await who.page.locator('.written .button.main').click();
+    await who.page.locator('.input-row .button.main').click();
   };
   await renames(ann, 'ann_first');
   await other.goes('#/settings/profile');

@@ -12,7 +12,7 @@ const goes = (person, to) =>
   }, to);
 const button = ({ page }, name) => page.getByRole('button', { name, exact: true });
 const sheet = ({ page }) => ({ page: page.getByRole('dialog') });
-const prints = ({ page }) => page.locator('.one-post .prints .tile');
+const prints = ({ page }) => page.locator('.one-post .thumbnails .tile');
 
 async function adds(person, arts) {
   const files = await Promise.all(arts.map((art) => sampleImage(art, 600, 400)));

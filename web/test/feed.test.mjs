@@ -35,7 +35,7 @@ browserTest(
     const link = (name) => page.getByRole('link', { name, exact: true });
     const button = (name) => page.getByRole('button', { name, exact: true });
     const shows = (...names) =>
-      until(names, async () => (await page.locator('.found-one h2 > a').allTextContents()).sort());
+      until(names, async () => (await page.locator('.discovery-result h2 > a').allTextContents()).sort());
     await page.getByRole('link', { name: 'Tribes' }).first().click();
     await link('Discover').click();
     await page.getByRole('searchbox', { name: 'Search terms' }).fill('fjord');

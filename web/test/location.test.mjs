@@ -157,7 +157,7 @@ browserTest(
     await bob.page.clock.setSystemTime(Date.now() + 21 * 3_600_000);
     await bob.presses('View all live locations');
     await bob.page.getByRole('dialog').getByText('Last updated 21 hours ago').waitFor();
-    await bob.page.locator('dialog .walker.past').waitFor();
+    await bob.page.locator('dialog .live-marker.past').waitFor();
     await fixture.screenshot(bob, 'live-stale');
     await bob.page.clock.setSystemTime(Date.now());
     await bob.page.keyboard.press('Escape');
@@ -184,8 +184,8 @@ browserTest('the consent and the strip fit a narrow screen in Russian', async (f
   assert.ok((await ann.page.getByRole('button', { name: 'Отмена' }).boundingBox()).x >= 16, 'a button is cut off');
   await fixture.screenshot(ann, 'live-consent-ru');
   await ann.presses('Согласиться и начать');
-  await ann.page.locator('.lives a').waitFor();
-  assert.ok((await ann.page.locator('.lives').boundingBox()).height < 60, 'the strip has more than two lines');
+  await ann.page.locator('.live-shares a').waitFor();
+  assert.ok((await ann.page.locator('.live-shares').boundingBox()).height < 60, 'the strip has more than two lines');
   await fixture.screenshot(ann, 'live-strip-ru');
 });
 

@@ -97,7 +97,7 @@ export class Newcomer {
       const country = document.querySelector('select[name=country]');
       if (born) born.value = '1990-01-01'; // Each engine has its own date picker.
       if (country) country.value = 'SE';
-      const button = document.querySelector(born ? '.enter form button' : '.terms ~ .button.main');
+      const button = document.querySelector(born ? '.sign-in form button' : '.terms ~ .button.main');
       if (button && !button.dataset.pressed) button.click();
       if (button) button.dataset.pressed = 'true';
       return (document.querySelector('dialog[open] h2') ?? document.querySelector('h1'))?.innerText;
@@ -115,7 +115,7 @@ export class Newcomer {
   }
 
   reads(text) {
-    return this.sees(new RegExp(`^${text}$`), '[role=log] .words');
+    return this.sees(new RegExp(`^${text}$`), '[role=log] .message-text');
   }
 
   /** opens goes back to the chat list, and opens the chat whose row matches a CSS selector and a label. */

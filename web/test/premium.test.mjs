@@ -16,7 +16,7 @@ browserTest('premium: a user sees an ad, subscribes, and sees no more ads', asyn
   await ann.sees('Lighthouse Tours');
   await fixture.screenshot(ann, 'sponsored-message');
 
-  await page.locator('.talk > header').getByRole('button', { name: 'More' }).click();
+  await page.locator('.main-pane > header').getByRole('button', { name: 'More' }).click();
   await page.getByRole('menuitem', { name: 'Translate' }).click();
   await page.getByText('This feature is part of Premium.').waitFor();
   await press(page, 'Cancel');

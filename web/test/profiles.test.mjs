@@ -93,7 +93,7 @@ browserTest('signing out without a network ends the other tabs, too', async (fix
   ann.link.restore();
   for (const page of [other, away]) {
     await page.goto(`${ann.link.url}/?again`);
-    await page.locator('main.enter').waitFor();
+    await page.locator('main.sign-in').waitFor();
   }
 });
 

@@ -545,7 +545,7 @@ const screens = ({
   listed,
   album,
 }) => {
-  const last = '.turn:not(.mine) .bubble:not(.gone)';
+  const last = '.message-group:not(.mine) .bubble:not(.gone)';
   const message = async (page, of = last) => {
     await page.locator(of).last().dispatchEvent('contextmenu', { clientX: 240, clientY: 260 });
   };
@@ -576,7 +576,7 @@ const screens = ({
   const shown = async (page) => {
     await consent(page);
     await page.locator('dialog .main').click();
-    await page.locator('.near:has(.ruler) li .one').first().waitFor();
+    await page.locator('.near:has(.ruler) li .nearby-row').first().waitFor();
   };
   const locations = async (page) => {
     await page.locator('.composer .i-attach').click();
@@ -611,7 +611,7 @@ const screens = ({
         },
       });
     }
-    await page.locator('.lives .i-bell').waitFor();
+    await page.locator('.live-shares .i-bell').waitFor();
   };
   return {
     chats: ['#/'],
@@ -636,18 +636,18 @@ const screens = ({
     'public-chats': ['#/public'],
     'public-chat': ['#/@tide_tables'],
     outside: ['#/c/1'],
-    'chat-menu': [`#/c/${group}`, (page) => page.locator('.talk > .bar > .icon:last-child').click()],
+    'chat-menu': [`#/c/${group}`, (page) => page.locator('.main-pane > .bar > .icon:last-child').click()],
     'mute-menu': [
       `#/c/${direct}`,
       async (page) => {
-        await page.locator('.talk > .bar > .icon:last-child').click();
+        await page.locator('.main-pane > .bar > .icon:last-child').click();
         await item(page, 'quiet');
       },
     ],
     'delete-chat': [
       `#/c/${direct}`,
       async (page) => {
-        await page.locator('.talk > .bar > .icon:last-child').click();
+        await page.locator('.main-pane > .bar > .icon:last-child').click();
         await item(page, 'bin');
       },
     ],
@@ -779,7 +779,7 @@ const screens = ({
       async (page) => {
         await page.locator('.side > .bar .icon:has(.i-write)').click();
         for (const i of [0, 1, 2]) await page.locator('dialog label:has([data-item])').nth(i).click();
-        await page.locator('dialog .ends .button').first().click();
+        await page.locator('dialog .form-actions .button').first().click();
       },
     ],
     nearby: ['#/nearby', shown],
@@ -794,17 +794,17 @@ const screens = ({
       '#/nearby',
       async (page) => {
         await shown(page);
-        await page.locator('.one:has(.i-search)').click();
+        await page.locator('.nearby-row:has(.i-search)').click();
       },
     ],
     'nearby-consent': ['#/nearby', consent],
-    'nearby-interests': ['#/nearby', (page) => page.locator('.one:has(.i-star)').click()],
+    'nearby-interests': ['#/nearby', (page) => page.locator('.nearby-row:has(.i-star)').click()],
     'nearby-places': [
       '#/nearby',
       async (page) => {
         await shown(page);
         await page.locator('[href$="/places"]').click();
-        await page.locator('a.one').first().waitFor();
+        await page.locator('a.nearby-row').first().waitFor();
       },
     ],
     'nearby-hidden': ['#/nearby', hidden],
@@ -820,14 +820,14 @@ const screens = ({
       async (page) => {
         await page.locator('[href$="/places"][aria-current]').waitFor();
         await page.locator('.sharing button').first().click();
-        await page.locator('.ground .you').waitFor();
-        await page.locator('a.one').first().waitFor();
+        await page.locator('.map-frame .you').waitFor();
+        await page.locator('a.nearby-row').first().waitFor();
       },
     ],
     'nearby-private': [
       '#/nearby',
       async (page) => {
-        await page.locator('.one:has(.i-lock)').click();
+        await page.locator('.nearby-row:has(.i-lock)').click();
         await page.locator('dialog .main').click();
         await page.locator('dialog .i-bin').waitFor();
       },
@@ -845,7 +845,7 @@ const screens = ({
       async (page) => {
         await ann.call('Groups.Change', { conversation_id: group, join_rule: 'OPEN', history_hidden: true });
         await ann.call('Places.Put', { conversation_id: group, latitude: 48.8584, longitude: 2.2945 });
-        await page.locator('.kept[role=status]').waitFor();
+        await page.locator('.chat-notice[role=status]').waitFor();
       },
     ],
     'live-start': [`#/c/${direct}`, locations],
@@ -854,7 +854,7 @@ const screens = ({
       async (page) => {
         await ann.call('Consents.Withdraw', { purpose: 'live_location' });
         await share(page);
-        await page.locator('.agreeing').waitFor();
+        await page.locator('.consent-form').waitFor();
       },
     ],
     'live-chat': [`#/c/${direct}`, walking],
@@ -862,8 +862,8 @@ const screens = ({
       `#/c/${direct}`,
       async (page) => {
         await walking(page);
-        await page.locator('.glimpse').last().click();
-        await page.locator('dialog .walker').nth(1).waitFor();
+        await page.locator('.map-preview').last().click();
+        await page.locator('dialog .live-marker').nth(1).waitFor();
       },
     ],
     'live-ended': [
@@ -871,12 +871,12 @@ const screens = ({
       async (page) => {
         // Otherwise all later screenshots would show the live location strip.
         for (const person of [ann, priya]) await person.call('Consents.Withdraw', { purpose: 'live_location' });
-        await page.locator('.lives').waitFor({ state: 'detached' });
+        await page.locator('.live-shares').waitFor({ state: 'detached' });
       },
     ],
-    tribes: ['#/t/all', (page) => page.locator('.yours').waitFor()],
-    'tribes-feed': ['#/t', (page) => page.locator('.posted').first().waitFor()],
-    'tribes-discover': ['#/t/discover', (page) => page.locator('.found-one').first().waitFor()],
+    tribes: ['#/t/all', (page) => page.locator('.personal-menu').waitFor()],
+    'tribes-feed': ['#/t', (page) => page.locator('.post-card').first().waitFor()],
+    'tribes-discover': ['#/t/discover', (page) => page.locator('.discovery-result').first().waitFor()],
     'tribes-discover-near': [
       '#/t/discover/kayak',
       async (page) => {
@@ -884,7 +884,10 @@ const screens = ({
         await page.locator('.near-me[aria-pressed=true]').waitFor();
       },
     ],
-    'tribes-discover-people': ['#/t/discover', (page) => page.locator('.seeking .tabs button').last().click()],
+    'tribes-discover-people': [
+      '#/t/discover',
+      (page) => page.locator('.discovery-filters .tabs button').last().click(),
+    ],
     'tribes-recommended-choice': [
       '#/t/recommended',
       async (page) => {
@@ -896,21 +899,21 @@ const screens = ({
       '#/t/recommended',
       async (page) => {
         await ann.call('Consents.Give', { purpose: 'recommendations', version: 1 });
-        await page.locator('.reasoned').first().waitFor();
+        await page.locator('.recommendation').first().waitFor();
       },
     ],
     'tribes-found': [
       '#/t/all',
       async (page) => {
         await page.locator('.side .bar .icon').click();
-        await page.locator('.founding').waitFor();
+        await page.locator('.create-form').waitFor();
       },
     ],
     'tribes-write': [
       `#/t/${tribe}`,
       async (page) => {
         await page.locator('.prompt > .grow').click();
-        await page.locator('.writing').waitFor();
+        await page.locator('.editing-form').waitFor();
       },
     ],
     'tribes-stranger': [`#/t/${listed}`],
@@ -926,32 +929,35 @@ const screens = ({
     'settings-status': ['#/settings/status'],
     'settings-help': ['#/settings/help'],
     'settings-support': ['#/settings/help', (page) => page.locator('.help-row').first().click()],
-    'tribes-events-wall': [`#/t/${events.tribe}`, (page) => page.locator('.posted .ticket').first().waitFor()],
+    'tribes-events-wall': [`#/t/${events.tribe}`, (page) => page.locator('.post-card .ticket').first().waitFor()],
     'tribes-events-list': [`#/t/${events.tribe}/events`],
     'tribes-events-mine': ['#/t/events'],
     'tribes-events-waiting': [`#/t/${events.tribe}/${events.full}`],
     'tribes-events-area': [
       `#/t/${events.tribe}/${events.seated}`,
-      (page) => page.locator('.one-post .detail button.further').click(),
+      (page) => page.locator('.one-post .detail button.more-link').click(),
     ],
     'tribes-events-series': [`#/t/${events.tribe}/${events.series}`],
     'tribes-events-guests': [
       `#/t/${events.tribe}/${events.series}`,
-      (page) => page.locator('.one-post .gathered').click(),
+      (page) => page.locator('.one-post .attendee-summary').click(),
     ],
-    'tribes-events-new': [`#/t/${events.tribe}/events`, (page) => page.locator('.planning .main').click()],
-    'tribes-events-calendar': ['#/t/events', (page) => page.locator('.stack .acts button').click()],
+    'tribes-events-new': [`#/t/${events.tribe}/events`, (page) => page.locator('.meetup-toolbar .main').click()],
+    'tribes-events-calendar': ['#/t/events', (page) => page.locator('.stack .actions button').click()],
     'tribes-albums': [`#/t/${tribe}/albums`],
     'tribes-albums-new': [
       `#/t/${tribe}/albums`,
       async (page) => {
-        await page.locator('.stack .acts .main').click();
+        await page.locator('.stack .actions .main').click();
         await page.locator('dialog select').selectOption('PUBLIC');
       },
     ],
     'tribes-albums-posts': [`#/t/${tribe}`, (page) => page.locator('.album .gallery [src^=blob]').first().waitFor()],
     'tribes-albums-one': [`#/t/${tribe}/${album}`, (page) => page.locator('.removal-request').waitFor()],
-    'tribes-albums-viewer': [`#/t/${tribe}/${album}`, (page) => page.locator('.one-post .prints .tile').nth(1).click()],
+    'tribes-albums-viewer': [
+      `#/t/${tribe}/${album}`,
+      (page) => page.locator('.one-post .thumbnails .tile').nth(1).click(),
+    ],
     ...Object.fromEntries(
       Object.entries({ tribe, album: `${tribe}/${album}`, events: events.tribe, missing: 1 }).map(([name, path]) => [
         `web-${name}`,
@@ -971,9 +977,9 @@ const screens = ({
     'catchup-missed': [
       `#/c/${group}`,
       async (page) => {
-        await page.locator('.talk > .bar .i-more').click();
+        await page.locator('.main-pane > .bar .i-more').click();
         await item(page, 'clock');
-        await page.locator('.lacuna .excerpts').waitFor();
+        await page.locator('.missed-messages .excerpts').waitFor();
       },
     ],
     'catchup-remind': [
@@ -981,7 +987,7 @@ const screens = ({
       async (page) => {
         await message(page);
         await item(page, 'bell');
-        await page.locator('.whens').waitFor();
+        await page.locator('.time-presets').waitFor();
       },
     ],
     people: ['#/people'],
@@ -997,7 +1003,7 @@ const screens = ({
       `#/people/${stranger}`,
       async (page) => {
         await page.reload();
-        await page.locator('main .both .main').click();
+        await page.locator('main .button-pair .main').click();
       },
     ],
     'new-friend': [`#/people/${contact}`, (page) => page.locator('.about button:has(.i-people)').click()],
@@ -1006,13 +1012,13 @@ const screens = ({
     'friend-rules': ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(-3).click()],
     blocked: ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(-2).click()],
     'hidden-chats': ['#/settings/privacy', (page) => page.locator('.sheet .wide').last().click()],
-    nothing: ['#/', find('zzz', '.unfound')],
-    'search-empty': ['#/', find('', '.often')],
+    nothing: ['#/', find('zzz', '.no-results')],
+    'search-empty': ['#/', find('', '.frequent-chats')],
     search: ['#/', find('harbour', '.hit')],
     'search-typo': [
       '#/',
       async (page) => {
-        await find('jackit', '.remark')(page);
+        await find('jackit', '.comment')(page);
         if (page.viewportSize().width > 760) await page.locator('.hit').first().click();
       },
     ],
@@ -1027,7 +1033,7 @@ const screens = ({
     'search-within': [
       `#/c/${group}`,
       async (page) => {
-        await page.locator('.talk .i-search').click();
+        await page.locator('.main-pane .i-search').click();
         await find('the', '.hit')(page);
       },
     ],
@@ -1055,7 +1061,7 @@ const ofModels = (ann) => {
     ann.call(yes ? 'Consents.Give' : 'Consents.Withdraw', { purpose, version: yes ? 1 : undefined });
   const talk = (page) => page.locator('a[href^="#/ask/assistant"]').first().click();
   const translate = async (page) => {
-    await page.locator('.posted > header > .icon').first().click();
+    await page.locator('.post-card > header > .icon').first().click();
     await page.locator('[role=menuitem]:has(.i-globe)').click();
   };
   return {
@@ -1082,7 +1088,7 @@ const ofModels = (ann) => {
         await talk(page);
         await page.locator('#write').fill('When is high tide?');
         await page.locator('.composer .send').click();
-        await page.locator('.bubble:not(.growing) .prose').last().waitFor();
+        await page.locator('.bubble:not(.streaming-answer) .prose').last().waitFor();
       },
     ],
     'assistant-record': ['#/settings/assistants', (page) => page.locator('.uses li').first().waitFor()],
@@ -1091,7 +1097,7 @@ const ofModels = (ann) => {
       async (page) => {
         await agrees('translation', false);
         await translate(page);
-        await page.locator('.agreeing').waitFor();
+        await page.locator('.consent-form').waitFor();
       },
     ],
     'translate-post': [
@@ -1099,8 +1105,8 @@ const ofModels = (ann) => {
       async (page) => {
         await agrees('translation', false);
         await translate(page);
-        await page.locator('.agreeing .ends .button').last().click();
-        await page.locator('.translated .how').waitFor();
+        await page.locator('.consent-form .form-actions .button').last().click();
+        await page.locator('.translated .translation-label').waitFor();
       },
     ],
   };

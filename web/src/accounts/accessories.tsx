@@ -87,7 +87,7 @@ function Edit({ accessory: { id, name: old = '' } }: { accessory: Accessory }) {
             }}
           />
         </label>
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button bad" onClick={() => end(paired.does('Accessories.Unpair', { id }))}>
             {t.unpair}
           </button>

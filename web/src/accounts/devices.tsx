@@ -102,7 +102,7 @@ function Device({ device: d, out }: { device: DeviceItem; out: () => void }) {
     <li>
       <Icon name={/Android|iPhone|iOS/.test(d.os ?? '') ? 'phone' : 'laptop'} />
       <span class="grow">
-        <b class="cut" dir="auto">
+        <b class="truncate" dir="auto">
           {nameOf(d)}
         </b>
         <br />

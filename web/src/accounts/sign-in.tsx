@@ -37,7 +37,7 @@ export function SignIn({ heading = location.hostname }: { heading?: string }) {
   if (closeCode.value === codeRestricted)
     return (
       <>
-        <main class="nothing enter whole">
+        <main class="empty-state sign-in full-page">
           <Logo />
           <Lazy load={required} what="RequiredSteps" />
         </main>
@@ -46,7 +46,7 @@ export function SignIn({ heading = location.hostname }: { heading?: string }) {
     );
   if (!me.value && location.hash === deletedRoute)
     return (
-      <main class="nothing enter whole">
+      <main class="empty-state sign-in full-page">
         <Logo />
         <h1>{t.wasDeleted}</h1>
         <p class="soft">{t.wasDeletedSays}</p>
@@ -55,7 +55,7 @@ export function SignIn({ heading = location.hostname }: { heading?: string }) {
   if (!signInMethods.value) return null;
   const { title, says, link } = why ? t.ended[why] : { title: heading, says: '', link: true };
   return (
-    <main class="nothing enter whole">
+    <main class="empty-state sign-in full-page">
       <Logo />
       {link && signInMethods.value.url ? (
         <Welcome title={title} says={says} enter={enter} />
@@ -119,7 +119,7 @@ function Link() {
         />
       </label>
       <button class="button main">{t.continue}</button>
-      <p class={`small ${wrong.value ? 'wrong' : 'soft'}`} id="link-help" role="status">
+      <p class={`small ${wrong.value ? 'error-text' : 'soft'}`} id="link-help" role="status">
         {wrong.value ? t.noLink : t.signInHelp}
       </p>
     </form>

@@ -121,7 +121,7 @@ export function Form({ step: { says, details, shows, fields = [], main, others =
           />
         </label>
       ))}
-      <p class="small wrong" role="alert">
+      <p class="small error-text" role="alert">
         {refused.value}
       </p>
       {main && <button class={`button ${main[2] ?? 'main'}`}>{progress.value || main[0]}</button>}

@@ -61,7 +61,7 @@ export function Welcome({ title, says, enter }: { title: string; says: string; e
 }
 
 const InvitationPhoto = ({ photo, isPersonal }: Invitation) => (
-  <span class={isPersonal ? 'face' : 'face group'} style={{ '--d': '88px' }}>
+  <span class={isPersonal ? 'avatar' : 'avatar group'} style={{ '--d': '88px' }}>
     <img src={photo} alt="" />
   </span>
 );

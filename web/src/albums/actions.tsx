@@ -79,7 +79,7 @@ function Form({
         {readers && (
           <Audience conversation={conversation} page={page} readers={readers} set={(next) => set({ readers: next })} />
         )}
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" disabled={!title.trim() || !isValidAudience(readers ?? {})}>
             {action}
           </button>
@@ -147,7 +147,7 @@ const agree = (title: string, says: string, action: string, act: () => void) =>
   openSheet(() => (
     <Sheet title={title}>
       <p class="soft pad">{says}</p>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" onClick={closeSheet}>
           {t.cancel}
         </button>
@@ -195,7 +195,7 @@ function ItemActions({ album, of }: { album: Album; of: AlbumItemView }) {
       lastError.value = strings.removalSent;
     }, withoutToast);
   return (
-    <p class="acts photo-actions">
+    <p class="actions photo-actions">
       {of.by === me.value &&
         action('write', strings.caption, () =>
           promptText({

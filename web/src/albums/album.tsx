@@ -116,7 +116,7 @@ function FullAlbum({ album }: { album: Album }) {
     <>
       {album.pending_removal ? <RemovalRequests album={album} /> : null}
       {shown.length > 0 && (
-        <div class="prints">
+        <div class="thumbnails">
           {shown.map((one) => (
             <Thumbnail key={one.id} album={album} of={one} />
           ))}
@@ -140,7 +140,7 @@ function RemovalRequests({ album }: { album: Album }) {
         <div key={one.id} class="notice warn removal-request" role="group" aria-label={strings.removalRequests(1)}>
           <Thumbnail album={album} of={one} />
           <p>{strings.hiddenForReview}</p>
-          <p class="acts">
+          <p class="actions">
             <button
               class="button little main"
               onClick={() => void enqueue('Albums.Remove', { conversation_id, seq, item_id: one.id! })}

@@ -63,7 +63,7 @@ export function Albums({ conversation, rights }: { conversation: number; rights:
     );
   return (
     <>
-      {create && <p class="acts at-end">{create}</p>}
+      {create && <p class="actions at-end">{create}</p>}
       <AlbumGrid albums={list.items} />
       {list.page.cursor && (
         <button class="button" onClick={() => void more()}>
@@ -94,7 +94,7 @@ function AlbumCard({ album }: { album: Album }) {
     <li>
       <a href={toPost({ conversation_id, seq })}>
         <span class="tile">{(url ?? blur) ? <img src={url ?? blur} alt="" /> : <Icon name="photo" />}</span>
-        <b class="cut" dir="auto">
+        <b class="truncate" dir="auto">
           {album.title}
         </b>
         <span class="small soft">
@@ -118,11 +118,11 @@ export function LatestImages({ conversation }: { conversation: number }) {
     <section class="latest-albums" aria-label={strings.albums}>
       <header>
         <h2>{strings.albums}</h2>
-        <a class="further" href={toTribe(conversation, 'albums')}>
+        <a class="more-link" href={toTribe(conversation, 'albums')}>
           {strings.allAlbums}
         </a>
       </header>
-      <div class="prints">
+      <div class="thumbnails">
         {all.slice(0, all.length < beside && all.length > 3 ? 3 : beside).map((one) => (
           <Thumbnail key={`${one.album.seq} ${one.of.id}`} {...one} />
         ))}
@@ -142,7 +142,7 @@ export function MeetupAlbums({ item, rights = [] }: { item: PostItem; rights?: R
       </div>
     );
   return albums && makes(rights) ? (
-    <p class="album acts">
+    <p class="album actions">
       <button
         class="button little"
         aria-haspopup="dialog"

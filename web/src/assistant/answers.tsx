@@ -69,19 +69,19 @@ function StreamingAnswer({
   watched.set(key, text);
   useEffect(() => () => void setTimeout(() => watched.delete(key), handoverMs), []);
   return (
-    <li class={d.peer ? 'turn alone' : 'turn'}>
+    <li class={d.peer ? 'message-group no-avatar' : 'message-group'}>
       {!d.peer && (
-        <span class="whose">
+        <span class="author-avatar">
           <PersonAvatar id={assistant} size={34} />
         </span>
       )}
-      <div class="says">
-        <div class="bubble growing">
+      <div class="message-stack">
+        <div class="bubble streaming-answer">
           <span class="sr">{strings.isAnswering(name)}</span>
           <div aria-live="off">
             {!d.peer && (
               <span class="by" style={{ '--h': hue(assistant) }}>
-                <span class="cut">{name}</span>
+                <span class="truncate">{name}</span>
                 <UserBadge of={person(assistant)} />
               </span>
             )}
@@ -98,7 +98,7 @@ function StreamingAnswer({
               </Text>
             )}
           </div>
-          <span class="at">
+          <span class="timestamp">
             <Icon name="ask" small />
             {t.generated}
             {!d.peer && (asker === me.value || moderates(d, 'DELETE_MESSAGES')) && (
@@ -259,7 +259,7 @@ function Text({ text, receipt, children }: AnswerProps & { receipt: AnswerReceip
   const blocks = useMemo(() => parseAnswer(text), [text]);
   const cited = useMemo(() => citationsIn(blocks), [blocks]);
   return (
-    <div class="answered">
+    <div class="assistant-answer">
       <Avatar id="assistant~" name="" size={32} />
       {text && (
         <div class="prose">
@@ -282,7 +282,7 @@ type FinishReason = Exclude<GeneratedEnding, 'ENDING_UNSPECIFIED' | 'COMPLETE'>;
 const helplines = 'https://findahelpline.com';
 
 const CrisisNotice = ({ title }: { title: string }) => (
-  <div class="care" role="note">
+  <div class="crisis-note" role="note">
     <Icon name="heart" />
     <div>
       <b>{title}</b>

@@ -52,8 +52,8 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
   const chosen = selectedIn(conversation);
   const drawable = answersModule(); // Preload the renderer before the first question.
   return (
-    <div class="asking">
-      <section class={chosen ? 'talk choosing' : 'talk'} aria-label={name}>
+    <div class="assistant-chat">
+      <section class={chosen ? 'main-pane choosing' : 'main-pane'} aria-label={name}>
         <header class="bar">
           <a class="icon up" href={up} aria-label={t.back}>
             <Icon name="back" />
@@ -61,12 +61,12 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
           <button class="title grow" onClick={() => void openPerson(id)}>
             <PersonAvatar id={id} size={38} />
             <span class="grow">
-              <h1 class="who">
-                <span class="cut" dir="auto">
+              <h1 class="headline">
+                <span class="truncate" dir="auto">
                   {name}
                 </span>
               </h1>
-              <p class="small soft cut">{a && modelLocation(a)}</p>
+              <p class="small soft truncate">{a && modelLocation(a)}</p>
             </span>
           </button>
           {a && <GrantsButton assistant={a} />}
@@ -107,7 +107,7 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
         )}
       </section>
       {a && (
-        <aside class="may" aria-label={strings.canRead}>
+        <aside class="grant-list" aria-label={strings.canRead}>
           <h2>{strings.canRead}</h2>
           <GrantList assistant={a} />
         </aside>
@@ -122,7 +122,7 @@ function GrantsButton({ assistant: a }: { assistant: AssistantItem }) {
   const show = () =>
     openSheet(() => (
       <Sheet title={strings.canRead}>
-        <div class="may scroll">
+        <div class="grant-list scroll">
           <GrantList assistant={a} back={show} />
         </div>
       </Sheet>
@@ -174,7 +174,7 @@ function QuestionComposer({ dialog: d }: { dialog: Dialog }) {
     <>
       <p class="typing" role="status">
         {long ? (
-          <span class="wrong">{strings.tooLong(maxTextLength)}</span>
+          <span class="error-text">{strings.tooLong(maxTextLength)}</span>
         ) : (
           left <= few && (left ? strings.fewLeft(left) : strings.noneLeft)
         )}

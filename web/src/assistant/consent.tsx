@@ -84,11 +84,11 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
         {strings.mayErr} {strings.withdrawAnyTime}
       </p>
       {refused.value && (
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {refused.value}
         </p>
       )}
-      <footer class="ends">
+      <footer class="form-actions">
         {cancel && (
           <button class="button" onClick={cancel}>
             {t.cancel}

@@ -219,7 +219,7 @@ export const grantSheet =
     };
     return (
       <Sheet title={strings.letRead(a.name ?? '')}>
-        <form class="form fixed granting" onSubmit={submit}>
+        <form class="form fixed grant-form" onSubmit={submit}>
           {only ? (
             <p class="soft">{strings.inGroupOnly(titleOf(only))}</p>
           ) : (
@@ -254,10 +254,10 @@ export const grantSheet =
               }}
             />
           </ul>
-          <p class={refused.value ? 'small wrong' : 'small soft'} role="status">
+          <p class={refused.value ? 'small error-text' : 'small soft'} role="status">
             {refused.value || (a.local ? strings.willStay : strings.willGoTo(a.provider ?? ''))}
           </p>
-          <footer class="ends">
+          <footer class="form-actions">
             <button class="button main" disabled={!chosen.value || !connected.value}>
               {strings.allow}
             </button>
@@ -294,7 +294,7 @@ function Chats({ chosen, choose }: { chosen: number; choose: (id: number) => voi
           <li key={d.conversation_id}>
             <label>
               <ChatAvatar dialog={d} size={36} />
-              <b class="grow cut" dir="auto">
+              <b class="grow truncate" dir="auto">
                 {titleOf(d)}
               </b>
               <input

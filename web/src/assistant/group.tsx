@@ -61,7 +61,7 @@ export function MentionNotice({ dialog: d, id }: { dialog: Dialog; id: string })
           () => openSheet(grantSheet(a, d)),
         ];
   return (
-    <li class="addressing small">
+    <li class="mention-notice small">
       <Icon name="ask" small />
       <span class="grow">{says}</span>
       {action && (

@@ -79,7 +79,7 @@ export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: rea
         </ol>
       )}
       {(fields || reviewers) && (
-        <p class={stayed(receipt) ? 'receipt small stayed' : 'receipt small'}>
+        <p class={stayed(receipt) ? 'receipt small processed-locally' : 'receipt small'}>
           <Icon name={stayed(receipt) ? 'shield' : 'share'} small />
           <span>
             {sources.length ? strings.wereRead(sources.length) : strings.noneRead}{' '}
@@ -122,7 +122,7 @@ function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabI
       <li>
         <span>
           <span class="ref">{n}</span>
-          <span class="faint cut">{message !== undefined && strings.sourceGone}</span>
+          <span class="faint truncate">{message !== undefined && strings.sourceGone}</span>
         </span>
       </li>
     );
@@ -135,11 +135,11 @@ function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabI
       >
         <span class="ref">{n}</span>
         {message.by ? <PersonAvatar id={message.by} size={22} /> : <ChatAvatar dialog={d} size={22} />}
-        <span class="cut labeled">
+        <span class="truncate labeled">
           <b>
             <bdi>{authorOf(d, message)}</bdi>{' '}
           </b>
-          <span class="cut" dir="auto">
+          <span class="truncate" dir="auto">
             <PreviewText message={message.body} />
           </span>
         </span>
@@ -165,8 +165,8 @@ function ReceiptDetails({ receipt }: { receipt: AnswerReceipt }) {
   };
   return (
     <Sheet title={strings.receipt}>
-      <div class="scroll bill" tabIndex={0}>
-        <p class={stayed(receipt) ? 'whither stayed' : 'whither'}>
+      <div class="scroll receipt-details" tabIndex={0}>
+        <p class={stayed(receipt) ? 'data-destination processed-locally' : 'data-destination'}>
           <Icon name={stayed(receipt) ? 'shield' : 'share'} />
           <RowLabel name={whither(receipt)} hint={`${strings.model}: ${model}`} />
         </p>

@@ -29,20 +29,20 @@ export function AskSection() {
           <ul class="dialogs scroll" {...rovingTabIndex}>
             <li>
               <a href={toAsk(overview)} aria-current={talks ? undefined : 'page'} data-item tabIndex={-1}>
-                <span class="face group overview">
+                <span class="avatar group overview">
                   <Icon name="clock" />
                 </span>
-                <span class="two">
+                <span class="two-line">
                   <span>
-                    <b class="name cut">{strings.overview}</b>
+                    <b class="name truncate">{strings.overview}</b>
                   </span>
                   <span>
-                    <span class="say cut">{strings.overviewSays}</span>
+                    <span class="subtitle truncate">{strings.overviewSays}</span>
                   </span>
                 </span>
               </a>
             </li>
-            <li class="among">{strings.assistants}</li>
+            <li class="list-heading">{strings.assistants}</li>
             {assistants().map((a) => (
               <Row
                 key={a.user_id}
@@ -58,14 +58,14 @@ export function AskSection() {
       {talks ? (
         <Lazy key={who} load={() => import('./chat.tsx')} what="AssistantChat" props={{ id: who, up: toAsk() }} />
       ) : (
-        <section class="talk" aria-label={strings.overview}>
+        <section class="main-pane" aria-label={strings.overview}>
           <header class="bar">
             {(listed || who) && (
               <a class="icon up" href={toAsk()} aria-label={t.back}>
                 <Icon name="back" />
               </a>
             )}
-            <h1 class="who">{listed ? strings.overview : t.ask}</h1>
+            <h1 class="headline">{listed ? strings.overview : t.ask}</h1>
           </header>
           <div class="scroll">
             <Overview />
@@ -82,14 +82,14 @@ function Row({ id, name, says, here }: { id: string; name: string; says?: string
     <li>
       <a href={toAsk(id)} aria-current={here ? 'page' : undefined} data-item tabIndex={-1}>
         <PersonAvatar id={id} />
-        <span class="two">
+        <span class="two-line">
           <span>
-            <b class="name cut" dir="auto">
+            <b class="name truncate" dir="auto">
               {name}
             </b>
           </span>
           <span>
-            <span class="say cut" dir="auto">
+            <span class="subtitle truncate" dir="auto">
               {says}
             </span>
             {unread > 0 && (

@@ -39,7 +39,7 @@ export function AssistantSettings() {
         />
       </Rows>
       <h2>{strings.record}</h2>
-      <p class="small soft record-says">{strings.recorded(catalog.value?.record_days ?? 0)}</p>
+      <p class="small soft retention-note">{strings.recorded(catalog.value?.record_days ?? 0)}</p>
       <UsageLog key={String(keeping?.given)} />
     </>
   );

@@ -97,7 +97,7 @@ function RolesSheet({ member, onSaved }: { member: StaffRosterEntry; onSaved: (m
         </ul>
         {error}
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         {member.roles && (
           <button class="button" disabled={busy} onClick={() => save([])}>
             {strings.removeMember}
@@ -112,7 +112,7 @@ function RolesSheet({ member, onSaved }: { member: StaffRosterEntry; onSaved: (m
 }
 
 export const SecondFactorRequired = () => (
-  <div class="nothing grow pad">
+  <div class="empty-state grow pad">
     <Icon name="lock" />
     <p class="soft">{strings.secondFactor}</p>
     <a class="button main" href="#/settings/security">

@@ -50,7 +50,7 @@ export const showAlert = (title: string, text: string) =>
       <p class="pad bot-text" dir="auto">
         {text}
       </p>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button main" autofocus onClick={closeSheet}>
           {t.understood}
         </button>

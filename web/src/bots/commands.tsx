@@ -64,7 +64,7 @@ export function CommandMenu({ dialog: d, bots, field, refresh }: Props) {
       )}
       {shown.length > 0 && (
         // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: the ARIA listbox pattern
-        <ul class="offer card bot-commands" role="listbox" aria-label={strings.commands}>
+        <ul class="suggestions card bot-commands" role="listbox" aria-label={strings.commands}>
           {shown.map((c, i) => (
             // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the text field
             // biome-ignore lint/a11y/useKeyWithClickEvents: the text field handles the keys
@@ -78,8 +78,8 @@ export function CommandMenu({ dialog: d, bots, field, refresh }: Props) {
               onClick={() => send(c.text)}
             >
               {!d.peer && <PersonAvatar id={c.bot_id!} size={28} />}
-              <b class="cut">{c.text}</b>
-              <span class="small soft grow cut" dir="auto">
+              <b class="truncate">{c.text}</b>
+              <span class="small soft grow truncate" dir="auto">
                 {c.description}
               </span>
             </li>

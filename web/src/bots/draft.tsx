@@ -31,10 +31,10 @@ export function BotDraft({ dialog: d, rows }: { dialog: Dialog; rows: readonly M
   const { text, after_seq = 0 } = draft.value;
   if (rows.some((m) => m.by === d.peer && m.seq > after_seq)) return null;
   return (
-    <li class="turn alone" aria-busy="true">
-      <div class="says">
+    <li class="message-group no-avatar" aria-busy="true">
+      <div class="message-stack">
         <div class="bubble">
-          {text?.text ? <MessageText said={text} /> : <span class="words soft">{strings.thinking}</span>}
+          {text?.text ? <MessageText said={text} /> : <span class="message-text soft">{strings.thinking}</span>}
         </div>
       </div>
     </li>

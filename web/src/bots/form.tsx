@@ -94,11 +94,11 @@ export function BotForm({ bot }: { bot?: BotInfo }) {
             set={(on) => change({ inline: on })}
           />
         </ul>
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {error.value}
         </p>
         {!bot && bots.length >= max_bots && <PremiumHint limit="max_bots" />}
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>

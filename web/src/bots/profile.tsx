@@ -88,7 +88,7 @@ function DisclosedMessages({ conversation_id, bot_id }: { conversation_id: numbe
           {items.value?.map((quote) => (
             <li key={quote.seq}>
               <a href={toChat(conversation_id, quote.seq)} onClick={closeSheet}>
-                <span class="grow cut" dir="auto">
+                <span class="grow truncate" dir="auto">
                   {quoteText(quote)}
                 </span>
                 <span class="small soft">{formatShortDate(quote.at!)}</span>

@@ -49,7 +49,7 @@ function SharePhone({ conversation }: { conversation: number }) {
             }}
           />
         </label>
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>

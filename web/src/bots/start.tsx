@@ -58,20 +58,20 @@ export function BotDeepLink({ id, parameter }: { id: string; parameter: string }
     }
   };
   return (
-    <section class="talk" aria-label={nameOf(person(id))}>
+    <section class="main-pane" aria-label={nameOf(person(id))}>
       <header class="bar">
         <a class="icon up" href="#/" aria-label={t.backToChats}>
           <Icon name="back" />
         </a>
         <PersonAvatar id={id} size={38} />
         <div class="grow">
-          <h1 class="who">
-            <span class="cut" dir="auto">
+          <h1 class="headline">
+            <span class="truncate" dir="auto">
               {nameOf(person(id))}
             </span>
             <UserBadge of={person(id)} />
           </h1>
-          <p class="small soft cut">@{botUsername(id)}</p>
+          <p class="small soft truncate">@{botUsername(id)}</p>
         </div>
       </header>
       <div class="scroll">

@@ -19,7 +19,7 @@ export const showToken = (bot: BotInfo, token: string) =>
         </ul>
         <p class="small soft">{strings.apiAddressHint}</p>
         <CodeBlock code={`curl ${location.origin}/bot${token}/getMe`} />
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" onClick={closeSheet}>
             {t.understood}
           </button>

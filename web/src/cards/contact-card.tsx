@@ -16,12 +16,12 @@ export function ContactCard({ name: fullName, phone, user_id }: Contact) {
     <>
       {user_id ? <PersonAvatar id={user_id} size={44} /> : <Avatar id={name} name={name} size={44} />}
       <span class="grow">
-        <b class="cut" dir="auto">
+        <b class="truncate" dir="auto">
           {name}
         </b>
         {phone && (
           <a
-            class="cut"
+            class="truncate"
             dir="ltr"
             tabIndex={-1}
             href={isPhoneNumber(phone) ? `tel:${withoutSeparators(phone)}` : undefined}

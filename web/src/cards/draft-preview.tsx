@@ -91,7 +91,7 @@ export function PreviewBar({ preview }: { preview?: DraftPreview }) {
   return (
     <div class="about">
       <Icon name="hook" />
-      <span class="grow cut">
+      <span class="grow truncate">
         <b dir="auto">{link.title ?? hostOf(link.url!)}</b>
         <br />
         <span class="soft" dir="auto">

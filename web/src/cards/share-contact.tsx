@@ -32,7 +32,7 @@ function ShareUsers({ conversation }: { conversation: number }) {
   return (
     <Sheet title={strings.shareContact}>
       <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrUsername} done={done} />
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" onClick={() => openSheet(() => <ShareNumber conversation={conversation} />)}>
           {strings.enterNumber}
         </button>
@@ -78,7 +78,7 @@ function ShareNumber({ conversation }: { conversation: number }) {
             onInput={(e) => validate(e.currentTarget)}
           />
         </label>
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={() => shareContact(conversation)}>
             {t.back}
           </button>

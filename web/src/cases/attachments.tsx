@@ -67,7 +67,7 @@ export function useAttachments(initial: readonly Attachment[] = []) {
                   onClick={() => remove(file)}
                 >
                   <Icon name={ref ? 'file' : 'clock'} small />
-                  <span class="cut" dir="auto">
+                  <span class="truncate" dir="auto">
                     {file.name}
                   </span>
                   <Icon name="x" small />

@@ -15,13 +15,13 @@ interface Props {
 
 /** CaseBubble shows an entry of a case as a chat message. */
 export const CaseBubble = ({ title, text, at, outgoing, variant, children }: Props) => (
-  <div class={outgoing ? 'turn alone mine' : 'turn alone'}>
-    <div class="says">
+  <div class={outgoing ? 'message-group no-avatar mine' : 'message-group no-avatar'}>
+    <div class="message-stack">
       <div class="bubble case-bubble" data-variant={variant}>
         {title && <b class="by">{title}</b>}
         {children}
-        {text && <span class="words">{text}</span>}
-        {at && <time class="at">{sameDay(at, serverNow()) ? formatTime(at) : formatCaseTime(at)}</time>}
+        {text && <span class="message-text">{text}</span>}
+        {at && <time class="timestamp">{sameDay(at, serverNow()) ? formatTime(at) : formatCaseTime(at)}</time>}
       </div>
     </div>
   </div>

@@ -70,7 +70,7 @@ export function EvidenceContent({ evidence: { content = {}, sent_at = 0 }, caseI
   return (
     <>
       {attachments && (cover || attachments)}
-      <span class="words">{texts.join('\n') || (!attachments && fullPreviewText({ content }))}</span>
+      <span class="message-text">{texts.join('\n') || (!attachments && fullPreviewText({ content }))}</span>
       {addresses.map((address) => (
         <p key={address} class="small soft evidence-address" dir="ltr">
           {address}

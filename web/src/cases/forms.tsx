@@ -43,7 +43,7 @@ export function useCommand() {
 
 export const FormError = ({ text }: { text: string }) =>
   text ? (
-    <p class="small wrong form-error" role="alert">
+    <p class="small error-text form-error" role="alert">
       {text}
     </p>
   ) : null;

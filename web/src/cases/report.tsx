@@ -184,7 +184,7 @@ function ReportForm({
         {inTribe && attachments.all.length > 0 && ` ${strings.attachmentsToStaff}`}
       </p>
       <FormError text={error.value} />
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button main" disabled={busy.value || attachments.uploading}>
           {strings.sendReport}
         </button>

@@ -15,9 +15,9 @@ export function AskAssistant({ about, question, label }: Props) {
   const assistant = assistantForScope(about.scope);
   if (!assistant) return null;
   return (
-    <button class="button little better" onClick={() => void askAbout(about, question)}>
+    <button class="button little ask-assistant" onClick={() => void askAbout(about, question)}>
       <Icon name="ask" small />
-      <span class="cut">{label(assistant.name ?? '')}</span>
+      <span class="truncate">{label(assistant.name ?? '')}</span>
     </button>
   );
 }

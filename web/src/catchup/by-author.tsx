@@ -93,7 +93,7 @@ function AuthorResults({ hits }: { hits: FoundMessage[] }) {
     <article class="card digest speaker" aria-label={quoteAuthor(first)}>
       <header>
         {first.by || !d ? <PersonAvatar id={first.by ?? ''} size={32} /> : <ChatAvatar dialog={d} size={32} />}
-        <h3 class="grow cut">
+        <h3 class="grow truncate">
           <bdi>{quoteAuthor(first)}</bdi>
         </h3>
         <span class="small soft">{strings.messages(hits.length)}</span>
@@ -115,12 +115,12 @@ function Hit({ hit }: { hit: FoundMessage }) {
     <li>
       <a href={toComment(toMessage(hit), hit.comment)}>
         <span class="grow">
-          <span class="three" dir="auto">
+          <span class="line-clamp" dir="auto">
             <Origin of={hit} inline />
             {splitHighlights(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
           </span>
           <span class="byline tiny faint">
-            {d && <bdi class="cut">{titleOf(d)}</bdi>}
+            {d && <bdi class="truncate">{titleOf(d)}</bdi>}
             <Timestamp at={hit.at} />
           </span>
         </span>

@@ -19,11 +19,11 @@ export const messageCountLabel = ({ messages = 0, partial }: MissedResponse) =>
 
 export const Authors = ({ of }: { of: MissedResponse }) =>
   (of.writers?.length ?? 0) < 2 ? null : (
-    <ul class="scribes" aria-label={strings.whoWrote}>
+    <ul class="top-authors" aria-label={strings.whoWrote}>
       {of.writers!.map(({ user_id = '', messages = 0 }) => (
         <li key={user_id} class="small">
           <PersonAvatar id={user_id} size={22} />
-          <bdi class="cut">{nameOf(person(user_id)).split(' ')[0]}</bdi>
+          <bdi class="truncate">{nameOf(person(user_id)).split(' ')[0]}</bdi>
           <span class="faint num">{formatNumber(messages)}</span>
         </li>
       ))}
@@ -32,11 +32,11 @@ export const Authors = ({ of }: { of: MissedResponse }) =>
 
 export const Topics = ({ of, seek }: { of: MissedResponse; seek: (word: string) => void }) =>
   of.topics ? (
-    <p class="themes" role="group" aria-label={strings.topics}>
+    <p class="digest-topics" role="group" aria-label={strings.topics}>
       {of.topics.map((word) => (
         <button key={word} class="chip" onClick={() => seek(word)}>
           <Icon name="search" small />
-          <bdi class="cut">{word}</bdi>
+          <bdi class="truncate">{word}</bdi>
         </button>
       ))}
     </p>
@@ -95,16 +95,16 @@ function HighlightRow({ item: { quote = {}, reasons = [], replies = 0, reactions
         <span class="grow">
           {named && (
             <span class="byline">
-              <b class="cut" dir="auto">
+              <b class="truncate" dir="auto">
                 {quoteAuthor(quote)}
               </b>
               <Timestamp at={quote.at} />
             </span>
           )}
-          <span class="three" dir="auto">
+          <span class="line-clamp" dir="auto">
             {quoteText(quote)}
           </span>
-          <span class="because">
+          <span class="highlight-reasons">
             {!named && <Timestamp at={quote.at} />}
             {reasons.slice(0, mostReasons).map((r) => (
               <span key={r} class={r === 'MENTIONS_YOU' || r === 'REPLIES_TO_YOU' ? 'foryou' : undefined}>

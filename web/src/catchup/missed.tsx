@@ -30,7 +30,7 @@ export function showMissed(conversation_id: number, after?: number) {
     const chosen = useSignal(names[0]!);
     return (
       <Sheet title={t.whatMissed}>
-        <div class="tabs stretches" role="group" aria-label={strings.sinceWhen}>
+        <div class="tabs period-tabs" role="group" aria-label={strings.sinceWhen}>
           {names.map((name) => (
             <button
               key={name}
@@ -63,7 +63,7 @@ function MissedRange({ request }: { request: MissedRequest }) {
   };
   if (!missed?.highlights) {
     return (
-      <div class="lacuna nothing" role="status">
+      <div class="missed-messages empty-state" role="status">
         {missed !== undefined && (
           <>
             <Icon name={missed ? 'check' : 'warn'} />
@@ -74,7 +74,7 @@ function MissedRange({ request }: { request: MissedRequest }) {
     );
   }
   return (
-    <div class="lacuna scroll">
+    <div class="missed-messages scroll">
       <div class="summary">
         {missed.since ? (
           <p class="small soft">

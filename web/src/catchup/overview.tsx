@@ -32,7 +32,7 @@ export default function Overview() {
   if (!connected.value)
     return (
       <div class="catchup">
-        <div class="nothing">
+        <div class="empty-state">
           <Icon name="clock" />
           <p class="soft">{strings.offline}</p>
         </div>
@@ -109,7 +109,7 @@ function AllChats({ seek }: { seek: (word: string) => void }) {
   const { dialogs: all = [], others } = answer.value;
   if (!all.length)
     return (
-      <div class="card nothing">
+      <div class="card empty-state">
         <Icon name="check" />
         <h3>{strings.caughtUp}</h3>
         <p class="small soft">{strings.caughtUpSays}</p>
@@ -135,7 +135,7 @@ function Digest({ missed, seek }: { missed: MissedResponse; seek: (word: string)
         <a class="grow" href={toMessage({ conversation_id })}>
           <ChatAvatar dialog={d} size={38} />
           <span class="grow">
-            <h3 class="cut">
+            <h3 class="truncate">
               <bdi>{titleOf(d)}</bdi>
             </h3>
             <span class="small soft">{messageCountLabel(missed)}</span>

@@ -42,7 +42,7 @@ export async function showReminderSheet(conversation_id: number, seq: number, te
     const own = useSignal(Math.ceil((now + 2 * hour) / hour) * hour);
     return (
       <Sheet title={t.remindMe}>
-        <ul class="rows whens scroll">
+        <ul class="rows time-presets scroll">
           {choices
             .filter(({ at }, i) => choices.findIndex((other) => other.at === at) === i)
             .map(({ icon, name, at }) => (
@@ -58,7 +58,7 @@ export async function showReminderSheet(conversation_id: number, seq: number, te
             ))}
         </ul>
         <form
-          class="whenever"
+          class="custom-time"
           onSubmit={(e) => {
             e.preventDefault();
             set(own.value);

@@ -39,7 +39,7 @@ export function Reminders() {
   const shown = all.filter((r) => r.quote);
   return (
     <>
-      <ul class="card rows recalls">
+      <ul class="card rows reminder-list">
         {all.map((r) => (
           <Row key={`${r.conversation_id}/${r.seq}`} item={r} />
         ))}
@@ -58,10 +58,10 @@ function Row({ item }: { item: ReminderItem }) {
     <span class="grow">
       <span class="byline small">
         <b class={due ? 'foryou' : undefined}>{due ? formatDateTime(at) : formatFutureTime(at)}</b>
-        {d && <bdi class="cut soft">{titleOf(d)}</bdi>}
+        {d && <bdi class="truncate soft">{titleOf(d)}</bdi>}
       </span>
       {quote ? (
-        <span class="three" dir="auto">
+        <span class="line-clamp" dir="auto">
           {quoteText(quote)}
         </span>
       ) : (
@@ -102,19 +102,19 @@ export function ReminderBanner() {
   const [first, ...others] = useReminders()?.filter((r) => r.due) ?? [];
   const quote = first?.quote;
   return (
-    <aside class="recall" aria-label={strings.reminder} aria-live="polite">
+    <aside class="due-reminder" aria-label={strings.reminder} aria-live="polite">
       {first && connected.value && (
-        <p class="strip">
+        <p class="banner">
           <Icon name="bell" small />
           {quote ? (
             <a class="grow labeled" href={toMessage(quote)}>
               <b>
                 <bdi>{quoteAuthor(quote).split(' ')[0]}</bdi>:{' '}
               </b>
-              <bdi class="cut">{quoteText(quote)}</bdi>
+              <bdi class="truncate">{quoteText(quote)}</bdi>
             </a>
           ) : (
-            <span class="grow cut">{strings.gone}</span>
+            <span class="grow truncate">{strings.gone}</span>
           )}
           {others.length > 0 && <span class="badge">+{others.length}</span>}
           {quote && (

@@ -27,7 +27,7 @@ export function StatusBanner() {
     return droppedCount.value ? <Lazy load={() => import('../outbox-warning.tsx')} what="OutboxWarning" quiet /> : null;
   const waiting = outbox.value.filter((s) => makesMessage(s) && !s.error).length;
   return (
-    <p class="strip" role="status">
+    <p class="banner" role="status">
       <Icon name="clock" small />
       <span class="grow">
         {t[status]} {waiting > 0 && t.waiting(waiting)}

@@ -57,7 +57,7 @@ export function ChatChecklist({ among, initial, action, done }: ChatChecklistPro
           <li key={d.conversation_id}>
             <label>
               <ChatAvatar dialog={d} size={36} />
-              <b class="grow cut" dir="auto">
+              <b class="grow truncate" dir="auto">
                 {titleOf(d)}
               </b>
               <input
@@ -74,7 +74,7 @@ export function ChatChecklist({ among, initial, action, done }: ChatChecklistPro
         ))}
       </ul>
       {!shown.length && <p class="soft">{t.nothingFound}</p>}
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button main" disabled={!to.value.length && !initial}>
           {action}
         </button>

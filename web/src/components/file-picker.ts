@@ -46,7 +46,7 @@ export function useFileDrop(d: Dialog, takes = true): boolean {
           const files = filesOf(e);
           if (!files) return;
           e.preventDefault();
-          if (!document.querySelector('dialog[open] .form:not(.offered), dialog.viewer')) act(files);
+          if (!document.querySelector('dialog[open] .form:not(.send-form), dialog.viewer')) act(files);
         },
         { signal: stop.signal },
       );

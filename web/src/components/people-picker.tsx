@@ -48,7 +48,7 @@ export const peoplePickerSheet =
     return (
       <Sheet title={title}>
         <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} {...limits} />
-        <footer class="ends">
+        <footer class="form-actions">
           {back && (
             <button class="button" onClick={() => openSheet(back)}>
               {t.back}
@@ -88,7 +88,7 @@ export function PeoplePicker(props: PickerProps) {
   };
   return (
     <>
-      <div class="find">
+      <div class="search-box">
         <label class="field">
           <Icon name="search" small />
           <input
@@ -114,7 +114,7 @@ export function PeoplePicker(props: PickerProps) {
                 aria-label={t.without(nameOf(person(id)))}
                 onClick={() => toggle(id)}
               >
-                <span class="cut" dir="auto">
+                <span class="truncate" dir="auto">
                   {nameOf(person(id))}
                 </span>
                 <Icon name="x" small />
@@ -144,7 +144,7 @@ function PersonRow({ id, on, toggle }: { id: string; on: boolean; toggle: (id: s
     <li>
       <label>
         <PersonAvatar id={id} size={36} presence />
-        <span class="grow cut">
+        <span class="grow truncate">
           <b dir="auto">{nameOf(p)}</b>
           {p.username && <span class="small soft"> @{p.username}</span>}
         </span>

@@ -10,13 +10,13 @@ export const isSpambot = (text: string) => /^@?spambot$/i.test(text.trim());
 /** SpambotRow is the search result for @spambot. */
 export const SpambotRow = () => (
   <li>
-    <a class="named" href={toSettings('status')} data-item tabIndex={-1} onClick={closeSheet}>
+    <a class="name-row" href={toSettings('status')} data-item tabIndex={-1} onClick={closeSheet}>
       <GroupAvatar group={{ name: t.settingsPages.status }} />
       <div class="grow">
-        <p class="cut">
+        <p class="truncate">
           <b>{t.settingsPages.status}</b>
         </p>
-        <p class="small soft cut">@spambot</p>
+        <p class="small soft truncate">@spambot</p>
       </div>
     </a>
   </li>

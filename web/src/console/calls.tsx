@@ -35,7 +35,7 @@ export function Calls() {
       {(status) => (
         <>
           {!status.external && (
-            <div class="figs">
+            <div class="metrics">
               <MetricTile name="Calls" figure="relay_calls" unit="" hint="connected to this relay" />
               <MetricTile name="Allocations" figure="relay_allocations" unit="" hint="several per device" />
               <MetricTile
@@ -66,7 +66,7 @@ export function Calls() {
             />
           </Card>
           {status.private && (
-            <p class="strip">
+            <p class="banner">
               <Icon name="warn" />
               <Notice
                 what="This is a local or private address"

@@ -161,7 +161,7 @@ function Actions({ item, reload }: { item: CampaignItem; reload: () => void }) {
     };
   };
   return (
-    <div class="asks">
+    <div class="action-group">
       {item.status !== 'ENDED' && (
         <button class="button" onClick={togglePause}>
           {paused ? 'Resume' : 'Pause'}

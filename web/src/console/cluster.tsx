@@ -162,7 +162,7 @@ export const Cluster = () => (
         </>
       ) : (
         <Card>
-          <div class="nothing">
+          <div class="empty-state">
             <Icon name="globe" />
             <p>
               <b>{verdict}</b>

@@ -48,13 +48,13 @@ export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
         </p>
       )}
       {notices.map((n) => (
-        <p class="strip">
+        <p class="banner">
           <Icon name="warn" />
           <Notice {...n} />
         </p>
       ))}
       {asked.failed && (
-        <p class="strip" role="alert">
+        <p class="banner" role="alert">
           <Icon name="warn" />
           {asked.failed}
           {asked.answer && ' The data below may be out of date.'}
@@ -114,13 +114,13 @@ export function Table<T>({
 }) {
   if (!rows.length)
     return (
-      <div class="nothing">
+      <div class="empty-state">
         <Icon name={none[0]} />
         <p class="soft">{none[1]}</p>
       </div>
     );
   return (
-    <div class="across" role="group" aria-label={of} tabIndex={0}>
+    <div class="table-scroll" role="group" aria-label={of} tabIndex={0}>
       <table>
         <thead>
           <tr>
@@ -200,7 +200,7 @@ export function InputForm({
     busy.value = false;
   };
   return (
-    <form class="asks" onSubmit={send}>
+    <form class="action-group" onSubmit={send}>
       <label class="field">
         <input
           required={!optional}
@@ -257,7 +257,7 @@ export function usePages<At = number>(first = 0 as At): [At, (page: { next?: At 
     now.at(-1) ?? first,
     ({ next }) =>
       Boolean(next || now.length) && (
-        <div class="asks">
+        <div class="action-group">
           <button
             class="button little"
             disabled={!now.length}
@@ -342,9 +342,9 @@ function ConfirmDialog({ title, says, field, button, does }: Confirmation) {
     confirmation.value = undefined;
   };
   return (
-    <dialog class="over card" ref={box} aria-label={title} onClose={close}>
+    <dialog class="modal card" ref={box} aria-label={title} onClose={close}>
       <header class="bar">
-        <h2 class="grow cut">{title}</h2>
+        <h2 class="grow truncate">{title}</h2>
       </header>
       <form class="form" method="dialog" onSubmit={(e) => does(e.currentTarget.querySelector('input')?.value ?? '')}>
         <p class="soft">{says}</p>
@@ -353,7 +353,7 @@ function ConfirmDialog({ title, says, field, button, does }: Confirmation) {
             <input required placeholder={field} aria-label={field} />
           </label>
         )}
-        <div class="ends">
+        <div class="form-actions">
           <button type="button" class="button" onClick={() => box.current!.close()}>
             Cancel
           </button>

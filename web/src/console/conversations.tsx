@@ -155,7 +155,7 @@ export function Live() {
     >
       {() => (
         <>
-          <div class="asks">
+          <div class="action-group">
             {filter}
             <button
               class="button"

@@ -148,7 +148,7 @@ export function Files() {
             />
           </Card>
           {encrypted.length > 0 && (
-            <div class="asks">
+            <div class="action-group">
               {freeSpaceButton('oldest')}
               {freeSpaceButton('largest')}
             </div>

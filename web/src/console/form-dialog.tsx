@@ -31,14 +31,14 @@ export function FormDialog({ title, button, destructive, submit, close, children
     busy.value = false;
   };
   return (
-    <dialog class="over card" ref={box} aria-label={title} onClose={close}>
+    <dialog class="modal card" ref={box} aria-label={title} onClose={close}>
       <header class="bar">
-        <h2 class="grow cut">{title}</h2>
+        <h2 class="grow truncate">{title}</h2>
       </header>
       {result.value ? (
         <form key="result" class="form scroll" method="dialog">
           {result.value}
-          <div class="ends">
+          <div class="form-actions">
             <button class="button main">Done</button>
           </div>
         </form>
@@ -46,11 +46,11 @@ export function FormDialog({ title, button, destructive, submit, close, children
         <form class="form scroll" autocomplete="off" spellcheck={false} onSubmit={send}>
           {children}
           {error.value && (
-            <p class="strip" role="alert">
+            <p class="banner" role="alert">
               {error.value}
             </p>
           )}
-          <div class="ends">
+          <div class="form-actions">
             <button type="button" class="button" disabled={busy.value} onClick={() => box.current!.close()}>
               Cancel
             </button>

@@ -130,7 +130,7 @@ function Sidebar({ at, silent }: { at: NavItem; silent: boolean }) {
       </div>
       <footer class="small">
         <span class={silent ? 'dot off' : 'dot'} />
-        <span class="grow cut">
+        <span class="grow truncate">
           <b>{server.name}</b>
           <br />
           <span class="faint">
@@ -148,7 +148,7 @@ function Sidebar({ at, silent }: { at: NavItem; silent: boolean }) {
 }
 
 const SignIn = ({ why }: { why: string }) => (
-  <main class="nothing enter whole">
+  <main class="empty-state sign-in full-page">
     <Logo />
     <h1>Kith console</h1>
     <p role="alert">{why}</p>

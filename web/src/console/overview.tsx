@@ -41,14 +41,14 @@ export function Overview({ asked }: { asked: Query<Report> }) {
               ))}
             </section>
           )}
-          <div class="figs">
+          <div class="metrics">
             <MetricTile name="Connections" figure="connected" unit="" hint="open sockets, excluding HTTP" />
             <MetricTile name="Messages" figure="messages_per_second" unit="per second" hint="last 30 seconds" />
             <MetricTile name="Send latency" figure="send_ms" unit="ms, p99" hint={`target ${budget_ms} ms`} />
             <MetricTile name="Free disk" figure="free_bytes" hint={`database size ${formatBytes(now.store_bytes)}`} />
           </div>
           <Chart past={chart} until={at} />
-          <div class="figs">
+          <div class="metrics">
             <MetricTile name="Disk latency" figure="disk_ms" unit="ms, p99" hint="per durable write" />
             <MetricTile name="Pending requests" figure="calls_waiting" unit="" hint="queued or running" />
             <MetricTile
@@ -84,7 +84,7 @@ export function MetricTile({
   const { now, chart } = report.value;
   const [value, of] = unit === undefined ? size(now[figure]) : [formatNumber(now[figure]), unit];
   return (
-    <section class="card fig">
+    <section class="card metric">
       <h2>{name}</h2>
       <p>
         <b>{value}</b> {of}
@@ -109,7 +109,7 @@ function LargestTables() {
       <ul class="bars">
         {tables.slice(0, few).map((t) => (
           <li>
-            <span class="cut">
+            <span class="truncate">
               <b>{t.name}</b> <span class="faint">{t.purpose}</span>
             </span>
             <span class="num">{formatBytes(t.bytes)}</span>

@@ -30,7 +30,7 @@ export function Log() {
     >
       {({ lines }) => (
         <>
-          <div class="asks">
+          <div class="action-group">
             {filter}
             <Tabs
               all={{ all: 'All', trouble: 'Warnings and errors' }}
@@ -88,7 +88,7 @@ export function Configuration() {
     >
       {({ settings }) => (
         <>
-          <div class="asks">
+          <div class="action-group">
             {filter}
             <Tabs
               all={{ all: 'All', changed: 'Changed' }}

@@ -102,7 +102,7 @@ export function Storage() {
             }}
           />
           <DailyBudgets />
-          <div class="asks">{filter}</div>
+          <div class="action-group">{filter}</div>
           <Card>
             <Table
               of="Tables"

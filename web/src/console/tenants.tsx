@@ -69,7 +69,7 @@ export function Tenants() {
     >
       {(page) => (
         <>
-          <div class="asks">
+          <div class="action-group">
             <label class="field">
               <Icon name="search" small />
               <input
@@ -153,7 +153,7 @@ function StoredTenant({ of: t, reload }: { of: TenantInfo; reload: () => void })
   return (
     <>
       {t.problem && (
-        <p class="strip">
+        <p class="banner">
           <Icon name="warn" />
           Repair the settings to serve this tenant: {t.problem}
         </p>
@@ -186,7 +186,7 @@ function StoredTenant({ of: t, reload }: { of: TenantInfo; reload: () => void })
           ]}
         />
       </Card>
-      <div class="asks">
+      <div class="action-group">
         <button class="button" onClick={show(SecretDialog)}>
           New client secret
         </button>

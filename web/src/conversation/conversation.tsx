@@ -46,7 +46,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   useOnlineCount(d);
   useEffect(() => markUnread(d, false), []);
   return (
-    <section class={chosen ? 'talk choosing' : 'talk'} aria-label={title}>
+    <section class={chosen ? 'main-pane choosing' : 'main-pane'} aria-label={title}>
       <header class="bar">
         <a class="icon up" href="#/" aria-label={t.backToChats}>
           <Icon name="back" />
@@ -54,15 +54,15 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         <a class="title grow" href={toChat(conversation, 'details')}>
           <ChatAvatar dialog={d} size={38} />
           <span class="grow">
-            <h1 class="who">
+            <h1 class="headline">
               <Lock dialog={d} />
-              <span class="cut" dir="auto">
+              <span class="truncate" dir="auto">
                 {title}
               </span>
               {d.peer && <UserBadge of={person(d.peer)} />}
               {isService(d) && <UserBadge of={{ mark: 'VERIFIED' }} />}
             </h1>
-            <p class="small soft cut">{about(d)}</p>
+            <p class="small soft truncate">{about(d)}</p>
           </span>
         </a>
         {callsEnabled.value && <Lazy load={loadChatCalls} what="CallButtons" props={{ dialog: d }} quiet />}
@@ -78,13 +78,13 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       )}
       {!encrypted && <PinnedBar conversation={conversation} />}
       {d.info?.username && (
-        <p class="kept small soft" role="status">
+        <p class="chat-notice small soft" role="status">
           <Icon name="globe" small />
           {t.isPublic}
         </p>
       )}
       {placed && (
-        <p class="kept small" role="status">
+        <p class="chat-notice small" role="status">
           <Icon name="warn" small />
           {t.isOnMap}
         </p>
@@ -98,13 +98,13 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         />
       )}
       {d.info?.protected && (
-        <p class="kept small soft">
+        <p class="chat-notice small soft">
           <Icon name="lock" small />
           {t.isProtected}
         </p>
       )}
       {seconds && !isSecret(conversation) ? (
-        <p class="kept small soft" aria-live="polite">
+        <p class="chat-notice small soft" aria-live="polite">
           <Icon name="hourglass" small />
           {t.deletesAfter(formatDuration(seconds))}
         </p>

@@ -27,12 +27,12 @@ export function Details({ dialog: d }: { dialog: Dialog }) {
   useEffect(() => back.current!.focus(), [conversation]); // The previously focused element was unmounted.
   useEffect(() => trackConversation(conversation), [conversation, d.info?.large]); // Large conversations send events only to subscribed clients.
   return (
-    <section class="talk" aria-label={t.about(titleOf(d))}>
+    <section class="main-pane" aria-label={t.about(titleOf(d))}>
       <header class="bar">
         <a class="icon" ref={back} href={toChat(conversation)} aria-label={t.back}>
           <Icon name="back" />
         </a>
-        <h1 class="who cut grow" dir="auto">
+        <h1 class="headline truncate grow" dir="auto">
           {titleOf(d)}
         </h1>
       </header>
@@ -59,7 +59,7 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
   usePresence([peer], d.conversation_id);
   return (
     <>
-      <aside class="seen">
+      <aside class="preview-pane">
         <div class="card">
           <Somebody person={person(peer)} />
         </div>
@@ -88,7 +88,7 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
 function Saved({ dialog: d }: { dialog: Dialog }) {
   return (
     <>
-      <aside class="seen">
+      <aside class="preview-pane">
         <div class="card">
           <GroupHeader dialog={d} />
         </div>
@@ -106,7 +106,7 @@ function Page({ dialog: d, of }: { dialog: Dialog; of: string }) {
   usePresence([of], undefined);
   return (
     <>
-      <aside class="seen">
+      <aside class="preview-pane">
         <div class="card">
           <Somebody person={person(of)} />
         </div>

@@ -183,7 +183,7 @@ function RequestsRow({ count, show }: { count: number; show: () => void }) {
 function FolderTab({ folder, selected, select }: { folder: ChatFolder; selected: boolean; select: () => void }) {
   const unread = chatsIn(folder).filter(isUnread);
   return (
-    <button class="cut" aria-pressed={selected} onClick={select}>
+    <button class="truncate" aria-pressed={selected} onClick={select}>
       {folder.name}
       {unread.length > 0 && (
         <span class={`badge${unread.every((d) => isMuted(d)) ? ' quiet' : ''}`}>
@@ -221,7 +221,7 @@ function SearchField({ first }: { first?: Dialog }) {
     searching.value = true;
   };
   return (
-    <div class="find" role="search">
+    <div class="search-box" role="search">
       <label class="field">
         <Icon name="search" small />
         <input
@@ -260,7 +260,7 @@ export async function openNewChat(group = false) {
 function EmptyList({ some }: { some: boolean }) {
   if (!some) return hasSynced() ? <Lazy load={() => import('../start/get-started.tsx')} what="GetStarted" /> : null;
   return (
-    <div class="nothing grow">
+    <div class="empty-state grow">
       <Icon name="chats" />
       <h2>{t.nothingFound}</h2>
     </div>
@@ -285,11 +285,11 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
       }}
     >
       <ChatAvatar dialog={d} />
-      <span class="two">
+      <span class="two-line">
         <span>
           {hasPosts(d) && <Icon name="megaphone" small />}
           <Lock dialog={d} />
-          <b class="name cut" dir="auto">
+          <b class="name truncate" dir="auto">
             {titleOf(d)}
           </b>
           {d.peer && <UserBadge of={person(d.peer)} />}
@@ -344,16 +344,16 @@ function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message
         ? nameOf(person(last.by)).split(' ')[0]
         : '';
   const line = (label: ComponentChildren, text: ComponentChildren) => (
-    <span class="say labeled">
+    <span class="subtitle labeled">
       {label}
-      <span class="cut" dir="auto">
+      <span class="truncate" dir="auto">
         {text}
       </span>
     </span>
   );
   if (typing.length) {
     const names = typing.map((id) => nameOf(person(id)).split(' ')[0]!);
-    return line('', <span class="doing">{d.peer ? t.typing : t.areTyping(names)}</span>);
+    return line('', <span class="typing-status">{d.peer ? t.typing : t.areTyping(names)}</span>);
   }
   if (draft) return line(<span class="unsent">{t.draft} </span>, <IsolatedText text={truncate(draft)} />);
   if (sending)

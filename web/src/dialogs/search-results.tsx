@@ -124,7 +124,7 @@ const SectionHeading = ({ name }: { name: string }) => (
 );
 
 const NoResults = ({ title, says }: { title: string; says: string }) => (
-  <li class="nothing unfound">
+  <li class="empty-state no-results">
     <Icon name="search" />
     <h2>{title}</h2>
     <p class="small soft">{says}</p>
@@ -132,7 +132,7 @@ const NoResults = ({ title, says }: { title: string; says: string }) => (
 );
 
 const Note = ({ icon, says, retry }: { icon: IconName; says: string; retry?: () => void }) => (
-  <li class="remark small soft">
+  <li class="comment small soft">
     <Icon name={icon} small />
     <p role="status">
       {says} {retry && <button onClick={retry}>{t.tryAgain}</button>}
@@ -199,23 +199,23 @@ function PersonResult({ id }: { id: string }) {
   return (
     <li>
       <a
-        class="named"
+        class="name-row"
         href={direct && !direct.settings?.hidden ? toChat(direct.conversation_id!) : toPerson(id)}
         data-item
         tabIndex={-1}
         onClick={leave}
       >
         <PersonAvatar id={id} />
-        <span class="two">
+        <span class="two-line">
           <span>
-            <b class="name cut" dir="auto">
+            <b class="name truncate" dir="auto">
               {nameOf(p)}
             </b>
             <UserBadge of={p} />
           </span>
           {p.username && (
             <span>
-              <span class="say cut">@{p.username}</span>
+              <span class="subtitle truncate">@{p.username}</span>
             </span>
           )}
         </span>
@@ -233,7 +233,7 @@ function ConversationResult({
   return (
     <li>
       <a
-        class="named"
+        class="name-row"
         href={tribe ? toTribe(conversation_id) : toChat(conversation_id)}
         data-item
         tabIndex={-1}
@@ -244,14 +244,14 @@ function ConversationResult({
         ) : (
           <GroupAvatar group={{ conversation_id, name, photo }} />
         )}
-        <span class="two">
+        <span class="two-line">
           <span>
-            <b class="name cut" dir="auto">
+            <b class="name truncate" dir="auto">
               {name || t.unnamed}
             </b>
           </span>
           <span>
-            <span class="say cut">{(type === 'CHANNEL' ? t.subscribers : t.members)(members)}</span>
+            <span class="subtitle truncate">{(type === 'CHANNEL' ? t.subscribers : t.members)(members)}</span>
           </span>
         </span>
       </a>
@@ -288,16 +288,16 @@ function Hit({ hit }: { hit: FoundMessage }) {
         onClick={leave}
       >
         {byAuthor ? <PersonAvatar id={by} /> : <ChatAvatar dialog={d} />}
-        <span class="two">
+        <span class="two-line">
           <span>
-            <b class="name cut" dir="auto">
+            <b class="name truncate" dir="auto">
               {byAuthor ? author : titleOf(d)}
             </b>
             <time dateTime={new Date(at).toISOString()} title={formatDateTime(at)}>
               {formatShortDate(at)}
             </time>
           </span>
-          <p class="say" dir="auto">
+          <p class="subtitle" dir="auto">
             {hit.comment ? (
               <>
                 <Icon name="chats" small />

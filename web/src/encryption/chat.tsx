@@ -45,7 +45,7 @@ export const Undecrypted = ({ status }: { status: MessageStatus }) => (
 
 export function SecretTimerNotice({ seconds }: { seconds: number }) {
   return (
-    <p class="kept small soft" aria-live="polite">
+    <p class="chat-notice small soft" aria-live="polite">
       <Icon name="hourglass" small />
       {strings.timerIs(formatDuration(seconds))}
     </p>
@@ -150,7 +150,7 @@ export function NewMembers({ conversation }: { conversation: number }) {
         </p>
         <ul tabIndex={0}>
           {newMembers.toReversed().map((user) => (
-            <li key={user} class="cut">
+            <li key={user} class="truncate">
               {isAmbiguous(user) && <bdi class="soft">{user} · </bdi>}
               <b dir="auto">{lettersOf(user) ? nameOf(person(user)) : strings.unnamed}</b>
             </li>

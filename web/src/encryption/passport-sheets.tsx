@@ -26,7 +26,7 @@ export const addDocument = (item: string, file: File) =>
     return (
       <Sheet title={strings.addDocument}>
         <form class="form" onSubmit={submit}>
-          <p class="small soft cut">{file.name}</p>
+          <p class="small soft truncate">{file.name}</p>
           <label class="field">
             <input
               autofocus
@@ -41,7 +41,7 @@ export const addDocument = (item: string, file: File) =>
               }}
             />
           </label>
-          <footer class="ends">
+          <footer class="form-actions">
             <button class="button main" disabled={!title.value.trim()}>
               {t.save}
             </button>
@@ -82,7 +82,7 @@ export const openDocument = (ref: string, { title, name, file }: PassportDocumen
             {problem ?? (blob ? name : t.loading)}
           </p>
         </div>
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" disabled={!blob} onClick={() => saveBlob(blob!, name)}>
             {strings.download}
           </button>

@@ -58,9 +58,9 @@ function SafetyNumber({ user, safety, scanned }: { user: string; safety: Safety;
   return (
     <>
       <div class="key-sheet scroll" tabIndex={0}>
-        {safety.trust === 'changed' && <p class="wrong">{strings.changed(name)}</p>}
+        {safety.trust === 'changed' && <p class="error-text">{strings.changed(name)}</p>}
         {scanned ? (
-          <p class={differs ? 'wrong' : 'fine'}>{differs ? strings.scanDiffers : strings.scanMatches}</p>
+          <p class={differs ? 'error-text' : 'success-text'}>{differs ? strings.scanDiffers : strings.scanMatches}</p>
         ) : (
           <QRCode text={linkTo(safety.number)} label={strings.safetyCode} />
         )}
@@ -75,7 +75,7 @@ function SafetyNumber({ user, safety, scanned }: { user: string; safety: Safety;
         </p>
         <p class="small soft">{strings.safetySays(name)}</p>
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         {safety.trust === 'changed' && (
           <button class="button" disabled={differs} onClick={() => acceptIdentity(user)}>
             {strings.accept}

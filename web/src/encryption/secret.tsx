@@ -54,11 +54,11 @@ function StartingSheet({ user }: { user: string }) {
   };
   return (
     <Sheet title={t.secretChat}>
-      <p class={failure.value ? 'pad wrong' : 'pad soft'} role="status">
+      <p class={failure.value ? 'pad error-text' : 'pad soft'} role="status">
         {failure.value || strings.starting}
       </p>
       {failure.value && (
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" onClick={retry}>
             {t.tryAgain}
           </button>

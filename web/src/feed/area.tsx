@@ -71,7 +71,7 @@ export function AreaFilter() {
           else choose();
         }}
       >
-        <span class="cut">{name ? strings.nearTown(name) : strings.elsewhere}</span>
+        <span class="truncate">{name ? strings.nearTown(name) : strings.elsewhere}</span>
         <Icon name={name ? 'x' : 'down'} small />
       </button>
     </>

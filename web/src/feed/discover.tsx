@@ -47,12 +47,12 @@ export function Discover({ tag }: { tag?: string }) {
   const placed = !minor && kind !== 'CHANNEL';
   const sought: DiscoverRequest = { words: words.value, tag, kind, district: placed ? searchArea.value.district : '' };
   return (
-    <section class="talk opened" aria-label={ofTribes.streams.discover}>
+    <section class="main-pane opened" aria-label={ofTribes.streams.discover}>
       <FeedHeader at="discover" />
       <div class="scroll">
         <div class="wall">
           <div class="stack">
-            <div class="seeking">
+            <div class="discovery-filters">
               <form
                 role="search"
                 onSubmit={(e) => {
@@ -75,7 +75,7 @@ export function Discover({ tag }: { tag?: string }) {
                   />
                 </label>
               </form>
-              <div class="acts">
+              <div class="actions">
                 <div class="tabs" role="group" aria-label={strings.whatKind}>
                   {[undefined, ...kinds].map((k) => (
                     <button
@@ -91,7 +91,7 @@ export function Discover({ tag }: { tag?: string }) {
                 </div>
                 {tag && (
                   <a class="chip on" href={toTribe('discover')} aria-label={strings.withoutTag(tag)}>
-                    <span class="cut" dir="auto">
+                    <span class="truncate" dir="auto">
                       {tag}
                     </span>
                     <Icon name="x" small />

@@ -62,7 +62,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
       requestAnimationFrame(() => {
         fresh.value = [];
         scroll.current?.scrollTo({ top: 0 });
-        scroll.current?.querySelector<HTMLElement>('.posted .author > button')?.focus({ preventScroll: true }); // Restore focus, because the clicked button was removed.
+        scroll.current?.querySelector<HTMLElement>('.post-card .author > button')?.focus({ preventScroll: true }); // Restore focus, because the clicked button was removed.
       }),
     );
   // Viewing the newest post of a tribe or page clears its unread badge. Mark it seen up to the head of the
@@ -73,7 +73,10 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
   };
   const ended = list && !list.page.cursor;
   return (
-    <section class={first && !tribes.value.length ? 'talk' : 'talk opened'} aria-label={ofTribes.streams.feed}>
+    <section
+      class={first && !tribes.value.length ? 'main-pane' : 'main-pane opened'}
+      aria-label={ofTribes.streams.feed}
+    >
       <Layers conversation={conversation} seq={seq} rights={rights.get(conversation)}>
         <FeedHeader at="feed" />
         <div class="scroll" ref={scroll}>
@@ -81,7 +84,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
           <div class="wall">
             <div class="stack">
               {fresh.value.some((key) => !posts.some((p) => keyOf(p) === key)) && (
-                <p class="fresh" role="status">
+                <p class="new-items" role="status">
                   <button class="button main" onClick={show}>
                     <Icon name="send" small />
                     {ofTribes.newPosts}
@@ -111,7 +114,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
               )}
               {ended &&
                 (posts.length ? (
-                  <p class="small faint the-end">{strings.theEnd}</p>
+                  <p class="small faint feed-end">{strings.theEnd}</p>
                 ) : !tribes.value.length ? (
                   <Welcome />
                 ) : (
@@ -152,11 +155,11 @@ function useFresh(posts: readonly PostItem[], again: () => Promise<void>) {
 /** TribeShortcuts is the row of links to the user's tribes that phones show above the feed. */
 const TribeShortcuts = () =>
   tribes.value.length ? (
-    <nav class="faces-row" aria-label={ofTribes.yourTribes}>
+    <nav class="avatar-row" aria-label={ofTribes.yourTribes}>
       {tribes.value.map((d) => (
         <a key={d.conversation_id} href={toTribe(d.conversation_id!)}>
           <TribeAvatar tribe={cardOf(d)} size={52} />
-          <span class="cut" dir="auto">
+          <span class="truncate" dir="auto">
             {d.info?.name}
           </span>
           <Unread dialog={d} />

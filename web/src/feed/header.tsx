@@ -13,9 +13,9 @@ import './feed.css';
  * screens and a link to the user's tribes.
  */
 export const FeedHeader = ({ at }: { at: Stream }) => (
-  <header class="bar streams">
-    <h1 class="who grow">
-      <span class="cut">{ofTribes.streams[at]}</span>
+  <header class="bar feed-header">
+    <h1 class="headline grow">
+      <span class="truncate">{ofTribes.streams[at]}</span>
     </h1>
     <nav class="tabs grow" aria-label={t.whatToShow}>
       {offeredStreams().map((to) => (

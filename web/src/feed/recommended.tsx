@@ -23,7 +23,7 @@ import { strings } from './strings.ts';
 export function Recommended() {
   const { on, set } = consentSetting('recommendations');
   return (
-    <section class="talk opened" aria-label={ofTribes.streams.recommended}>
+    <section class="main-pane opened" aria-label={ofTribes.streams.recommended}>
       <FeedHeader at="recommended" />
       <div class="scroll">
         <div class="wall">
@@ -32,8 +32,8 @@ export function Recommended() {
               <EmptyState icon="shield" title={strings.forAdults} />
             ) : on ? (
               <>
-                <div class="seeking">
-                  <div class="acts">
+                <div class="discovery-filters">
+                  <div class="actions">
                     <AreaFilter />
                     <span class="grow" />
                     <button class="button little plain" onClick={() => set(false)}>
@@ -110,11 +110,11 @@ function List() {
     <>
       <Lazy load={() => import('../catchup/ask-assistant.tsx')} what="AskForAdvice" quiet />
       {shown.map((r) => (
-        <div key={keyOf(r.what!)} class="reasoned" role="group" aria-label={reasonOf(r)}>
+        <div key={keyOf(r.what!)} class="recommendation" role="group" aria-label={reasonOf(r)}>
           <p class="small">
             <Icon name={r.tag ? 'star' : 'place'} small />
             <span class="grow">{reasonOf(r)}</span>
-            <button class="further" onClick={() => dismiss(r)}>
+            <button class="more-link" onClick={() => dismiss(r)}>
               {strings.notInterested}
             </button>
           </p>

@@ -44,11 +44,11 @@ export function DiscoveryResult({ what: f }: { what: DiscoveryItem }) {
         ];
   const about = p?.bio ?? f.description;
   return (
-    <article class="card found-one" aria-label={name}>
+    <article class="card discovery-result" aria-label={name}>
       {face}
       <div class="grow">
         <h2>
-          <a class="cut" dir="auto" href={to}>
+          <a class="truncate" dir="auto" href={to}>
             {name}
           </a>
           {p && <UserBadge of={p} />}
@@ -61,7 +61,7 @@ export function DiscoveryResult({ what: f }: { what: DiscoveryItem }) {
         </h2>
         <p class="small soft">{facts.filter(Boolean).join(' · ')}</p>
         {about && (
-          <p class="three" dir="auto">
+          <p class="line-clamp" dir="auto">
             {about}
           </p>
         )}
@@ -69,7 +69,7 @@ export function DiscoveryResult({ what: f }: { what: DiscoveryItem }) {
           <p class="topics">
             {f.tags.map((tag) => (
               <a key={tag} class="chip" href={toTribe('discover', tag)}>
-                <span class="cut" dir="auto">
+                <span class="truncate" dir="auto">
                   {tag}
                 </span>
               </a>

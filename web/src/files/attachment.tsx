@@ -33,7 +33,7 @@ export function Attachment(carrier: AttachmentProps) {
         </div>
       ))}
       {sending && uploading(sending) && !sending.error && (
-        <div class="going">
+        <div class="uploading">
           <span class="pill num">{uploadProgress(sending).says}</span>
           <ProgressRing sending={sending} />
         </div>

@@ -63,9 +63,9 @@ export function AudioFile(props: AttachmentProps & { stop?: boolean }) {
         <Name name={title} />
       </button>
       {error.value || !Number.isFinite(duration) ? (
-        <span class="says cut num">{error.value ? strings.troubles[error.value] : summary}</span>
+        <span class="message-stack truncate num">{error.value ? strings.troubles[error.value] : summary}</span>
       ) : (
-        <span class="says num">
+        <span class="message-stack num">
           {elapsed}
           <input
             type="range"

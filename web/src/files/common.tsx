@@ -84,7 +84,7 @@ export const errorIcons: Record<FileError, IconName> = {
 };
 
 export const FileErrorLabel = ({ trouble }: { trouble: FileError }) => (
-  <span class="trouble">
+  <span class="file-error">
     <Icon name={errorIcons[trouble]} />
     <span>{strings.troubles[trouble]}</span>
   </span>

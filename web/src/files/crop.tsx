@@ -121,7 +121,7 @@ export function CropForm({ file, image, shape, done, back }: CropFormProps) {
         aria-label={strings.zoom}
         onInput={(e) => move(0, 0, e.currentTarget.valueAsNumber)}
       />
-      <footer class="ends">
+      <footer class="form-actions">
         {back && (
           <button type="button" class="button" onClick={back}>
             {t.back}

@@ -32,7 +32,7 @@ export function Name({ name }: { name: string }) {
   const [, start, end] = /^(.*?)(\.\w{1,8})?$/s.exec(name.replace(/\p{Bidi_Control}/gu, ''))!;
   return (
     <b class="name" dir="ltr" title={`${start}${end ?? ''}`}>
-      <bdi class="cut" aria-hidden="true">
+      <bdi class="truncate" aria-hidden="true">
         {start}
       </bdi>
       <span aria-hidden="true">{end}</span>
@@ -56,7 +56,7 @@ export function FileRow({ icon, name, says, does, sending, stop, act }: FileRowP
         </i>
       )}
       <Name name={name} />
-      <span class="says cut num">{going ? uploadProgress(going).says : says}</span>
+      <span class="message-stack truncate num">{going ? uploadProgress(going).says : says}</span>
     </>
   );
   return act ? (

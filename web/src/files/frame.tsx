@@ -11,7 +11,7 @@ import { captionOf, itemsOf, layout, textOf } from '../store/message-content.ts'
 /** frameOf returns the CSS class and style for a bubble with attachments. */
 export function frameOf(content: Content) {
   const items = itemsOf(content);
-  if (!items.length) return { kind: 'filed' };
+  if (!items.length) return { kind: 'with-file' };
   const { width, ratio } = layout(items, Boolean(captionOf(content)));
   return { kind: 'media', style: { '--width': `${width}px`, '--ratio': ratio } };
 }

@@ -90,7 +90,7 @@ function askAbout(conversation: number, recorded: AudioClip) {
       <p class="soft pad">
         <bdi>{titleOf(d)}</bdi> · {t.voice}, {formatPlayTime(recorded.ms)}
       </p>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" onClick={closeSheet}>
           {strings.discardRecording}
         </button>

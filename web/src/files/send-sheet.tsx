@@ -38,7 +38,7 @@ const largest = signal(Infinity);
 
 /** openSendSheet adds files to the send sheet, opening it if needed. */
 export async function openSendSheet(dialog: Dialog, files: File[], documents: boolean) {
-  if (!document.querySelector('.offered')) {
+  if (!document.querySelector('.send-form')) {
     const limit = isEncrypted(dialog.conversation_id) ? maxEncryptedBytes : Infinity;
     offered.value = [];
     largest.value = limit;
@@ -111,7 +111,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
   }, [asked.value, offered.value]); // Sending waits until all files have been inspected.
   useEffect(
     () => () => {
-      if (!document.querySelector('.offered')) offered.value = [];
+      if (!document.querySelector('.send-form')) offered.value = [];
     },
     [],
   );
@@ -131,7 +131,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
               : strings.sendFiles(all.length)
       }
     >
-      <form class="form fixed offered" onSubmit={submit}>
+      <form class="form fixed send-form" onSubmit={submit}>
         <div class="scroll">
           {tiles.length > 0 && (
             <ul class={`previews of-${Math.min(tiles.length, 5)}`}>
@@ -148,7 +148,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
               ))}
           </ul>
           {leftOut.value && (
-            <p class="small wrong" role="alert">
+            <p class="small error-text" role="alert">
               {strings.tooMany(mostFiles)}
             </p>
           )}
@@ -190,7 +190,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
           <p class="small soft">{strings.metadataKept}</p>
         )}
         {notOnce && (
-          <p class="small wrong" role="alert">
+          <p class="small error-text" role="alert">
             {strings.notOnce}
           </p>
         )}
@@ -220,7 +220,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
             quiet
           />
         )}
-        <footer class="ends">
+        <footer class="form-actions">
           <button
             type="button"
             class="button plain"
@@ -240,7 +240,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
 
 function Remove({ file }: { file: File }) {
   const remove = () => {
-    document.querySelector<HTMLElement>('.offered textarea')!.focus();
+    document.querySelector<HTMLElement>('.send-form textarea')!.focus();
     offered.value = offered.value.filter((f) => f.file !== file);
   };
   return (
@@ -271,7 +271,7 @@ const PickedFileRow = ({ file, unshown }: { file: File; unshown: boolean }) => (
     <FileRow icon={unfit(file) ? 'warn' : 'file'} name={file.name} says={formatBytes(file.size)} />
     <Remove file={file} />
     {unfit(file) ? (
-      <p class="small wrong">{unfit(file)}</p>
+      <p class="small error-text">{unfit(file)}</p>
     ) : (
       unshown && <p class="small soft">{strings.onlyAsDocument}</p>
     )}

@@ -46,14 +46,14 @@ export function SharedFiles({ dialog: d }: { dialog: Dialog }) {
   const shown = items.value?.filter((m) => kindOf(m) === kind.value) ?? [];
   const month = new Intl.DateTimeFormat(language.value, { month: 'long', year: 'numeric' });
   return (
-    <section class="talk" aria-label={t.files}>
+    <section class="main-pane" aria-label={t.files}>
       <header class="bar">
         <a class="icon" ref={back} href={toChat(conversation_id, 'details')} aria-label={t.back}>
           <Icon name="back" />
         </a>
         <span class="grow">
-          <h1 class="who">{t.files}</h1>
-          <p class="small soft cut">
+          <h1 class="headline">{t.files}</h1>
+          <p class="small soft truncate">
             <bdi>{titleOf(d)}</bdi>
           </p>
         </span>
@@ -95,13 +95,13 @@ export function SharedFiles({ dialog: d }: { dialog: Dialog }) {
           ))}
           {!shown.length &&
             (whole ? (
-              <div class="nothing">
+              <div class="empty-state">
                 <Icon name="attach" />
                 <h2>{strings.noneShared}</h2>
                 <p class="small soft">{strings.noneSharedSays}</p>
               </div>
             ) : (
-              !connected.value && <p class="nothing soft">{strings.needsConnection}</p>
+              !connected.value && <p class="empty-state soft">{strings.needsConnection}</p>
             ))}
           <div ref={end} class="end" />
         </div>
@@ -116,7 +116,7 @@ function Row({ dialog: d, message }: { dialog: Dialog; message: Message }) {
     <li>
       <What content={message.body.content!} conversation={d.conversation_id!} message={message} stop />
       <a href={toChat(d.conversation_id!, message.seq)} title={strings.toMessage}>
-        <span class="small soft cut" dir="auto">
+        <span class="small soft truncate" dir="auto">
           {authorOf(d, message)}
         </span>
         <span class="tiny soft">{formatShortTime(message.at)}</span>

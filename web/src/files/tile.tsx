@@ -110,7 +110,7 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
       {troubled ? (
         <FileErrorLabel trouble={troubled} />
       ) : covered ? (
-        <span class="trouble">
+        <span class="file-error">
           <Icon name="hourglass" />
           <span>{strings.uncover}</span>
         </span>

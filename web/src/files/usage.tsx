@@ -37,7 +37,7 @@ export function FileUsage() {
       {!space.value ? (
         !connected.value && <p class="soft">{strings.needsConnection}</p>
       ) : (
-        <ul class="card rows owned">
+        <ul class="card rows file-usage">
           <li>
             <span class="grow">
               <b>{strings.used(formatBytes(used), formatBytes(quota))}</b>

@@ -33,7 +33,7 @@ export function VideoPlayer({ place, poster }: { place: FilePlace; poster?: stri
       />
       <span role="status">
         {why === 'failed' ? (
-          <span class="trouble">{strings.reconnecting}</span>
+          <span class="file-error">{strings.reconnecting}</span>
         ) : (
           why && <FileErrorLabel trouble={why} />
         )}

@@ -201,10 +201,10 @@ function Viewer({
     >
       <div class="bar">
         <span class="grow" aria-live="polite">
-          <b class="cut" dir="auto">
+          <b class="truncate" dir="auto">
             {among ? nameOf(person(message.by!)) : d && authorOf(d, message)}
           </b>
-          <span class="small cut">
+          <span class="small truncate">
             {unsaved.value ? strings.troubles[unsaved.value] : once ? strings.once : formatDateTime(message.at)}
           </span>
         </span>
@@ -350,7 +350,7 @@ function ViewOnceSlide({ place }: { place: FilePlace }) {
     <img src={src} alt={t.photo} draggable={false} />
   ) : (
     <span role="status">
-      <span class="trouble">{says}</span>
+      <span class="file-error">{says}</span>
     </span>
   );
 }

@@ -63,7 +63,7 @@ export function Voice({
           <Icon name={wanted.value ? 'pause' : 'play'} />
         </button>
       )}
-      <span class="says num">
+      <span class="message-stack num">
         {formatPlayTime(wanted.value || at ? at : whole)}
         {(wanted.value || at > 0) && (
           <button

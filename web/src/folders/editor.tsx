@@ -113,7 +113,7 @@ export function FolderEditor({ folder, done }: { folder: ChatFolder; done: () =>
         </ul>
       </form>
       {notice}
-      <footer class="ends">
+      <footer class="form-actions">
         {folder_id && (
           <button class="button" onClick={remove}>
             {t.delete}

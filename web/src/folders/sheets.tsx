@@ -85,7 +85,7 @@ function AddToFolder({ dialog: d }: { dialog: Dialog }) {
 function NewFolderButton({ open }: { open: () => void }) {
   const { folders = [], max_folders = Infinity } = folderList.value;
   return (
-    <footer class="ends">
+    <footer class="form-actions">
       {folders.length < max_folders ? (
         <button class="button main" onClick={open}>
           {strings.newFolder}

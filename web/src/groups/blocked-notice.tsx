@@ -53,7 +53,7 @@ export function BlockedMemberNotice({ dialog: d }: { dialog: Dialog }) {
   const ids = all.filter((id) => moved.value.get(id) ?? asked.value.includes(id));
   if (!ids.length) return null;
   return (
-    <p class="kept small" role="status">
+    <p class="chat-notice small" role="status">
       <Icon name="warn" small />
       {t.blockedHere(
         formatList(

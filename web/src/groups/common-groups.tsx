@@ -20,7 +20,7 @@ export function CommonGroups({ user }: { user: string }) {
           <li key={g.conversation_id}>
             <a href={toChat(g.conversation_id!)}>
               <ChatAvatar dialog={g} size={36} />
-              <b class="grow cut" dir="auto">
+              <b class="grow truncate" dir="auto">
                 {titleOf(g)}
               </b>
               <span class="small soft">{memberCountLabel(g)}</span>

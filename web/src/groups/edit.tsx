@@ -51,7 +51,7 @@ export const editGroupSheet = (group: GetGroupResponse) => () => {
             }}
           />
         </label>
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" disabled={!name.value.trim()}>
             {t.save}
           </button>

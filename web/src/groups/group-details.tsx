@@ -30,7 +30,7 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
   useOnlineCount(d);
   return (
     <>
-      <aside class="seen">
+      <aside class="preview-pane">
         <div class="card">
           <GroupHeader dialog={d} says={group.value?.announcement}>
             {may(d, 'change_info') && group.value && (

@@ -19,16 +19,16 @@ export const Invitations = () => (
           tabIndex={-1}
         >
           <ChatAvatar dialog={asDialog(to)} />
-          <span class="two">
+          <span class="two-line">
             <span>
               {to.type === 'CHANNEL' && <Icon name="megaphone" small />}
-              <b class="name cut" dir="auto">
+              <b class="name truncate" dir="auto">
                 {to.name || t.unnamed}
               </b>
               <time>{formatShortTime(at)}</time>
             </span>
             <span>
-              <span class="say cut" dir="auto">
+              <span class="subtitle truncate" dir="auto">
                 {t.invitedBy(nameOf(person(by)))}
               </span>
             </span>

@@ -45,7 +45,7 @@ export function InviteLinks({ group }: { group: GetGroupResponse }) {
               aria-haspopup="dialog"
               onClick={() => openSheet(() => <NewLink conversation={conversation_id} made={made} />)}
             >
-              <i class="face add">
+              <i class="avatar add">
                 <Icon name="plus" />
               </i>
               {strings.newLink}
@@ -154,7 +154,7 @@ function NewLink({
             />
           )}
         </ul>
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main">{t.create}</button>
         </footer>
       </form>

@@ -46,7 +46,7 @@ export function showInviteResult(conversation: number, { invited, refused }: Inv
           <Link conversation={conversation} />
         </ul>
       )}
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button main" autofocus onClick={closeSheet}>
           {t.understood}
         </button>

@@ -98,7 +98,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
     (group.value!.needs_approval ? (
       <JoinRequestForm group={group.value!} link={link} done={ask} />
     ) : (
-      <p class="both">
+      <p class="button-pair">
         {invited && (
           <button class="button" onClick={decline}>
             {t.decline}
@@ -120,9 +120,9 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
       </PublicChat>
     );
   return (
-    <section class="talk empty">
+    <section class="main-pane empty">
       {joinable ? (
-        <div class="card outside">
+        <div class="card join-card">
           <GroupHeader dialog={asDialog(group.value!)} says={group.value!.announcement}>
             {was && <p class="small soft">{t.parted[was.why](was.name)}</p>}
             {invited && (
@@ -144,7 +144,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
         </div>
       ) : (
         (was || refused.value === 'denied' || refused.value === 'not_found') && (
-          <div class="nothing grow pad">
+          <div class="empty-state grow pad">
             <Icon name="chats" />
             <h1 dir="auto">
               {was ? t.parted[was.why](was.name) : removed ? t.youWereRemoved : link ? strings.deadLink : t.notHere}
@@ -196,7 +196,7 @@ function JoinRequestForm({
     ).then(done, done);
   };
   return (
-    <form class="asks" onSubmit={send}>
+    <form class="action-group" onSubmit={send}>
       {question.value && !requested && <p dir="auto">{question.value}</p>}
       {requested ? (
         <p class="small soft" role="status">
@@ -217,7 +217,7 @@ function JoinRequestForm({
           />
         </label>
       )}
-      <p class="both">
+      <p class="button-pair">
         <button class={`button${requested ? '' : ' main'}`} disabled={!connected.value}>
           {requested ? strings.withdraw : strings.askToJoin}
         </button>
@@ -238,10 +238,10 @@ function UnsentMessage({
 }) {
   const text = content?.text?.text ?? captionOf(content);
   return (
-    <div class="card outside left" role="group" aria-label={t.wasNotSent}>
-      <p class="small wrong">{t.wasNotSent}</p>
+    <div class="card join-card left" role="group" aria-label={t.wasNotSent}>
+      <p class="small error-text">{t.wasNotSent}</p>
       <p dir="auto">{content?.text?.text ?? fullPreviewText({ content })}</p>
-      <p class="both">
+      <p class="button-pair">
         {text && (
           <button class="button" onClick={() => void navigator.clipboard.writeText(text)}>
             {t.copy}

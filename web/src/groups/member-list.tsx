@@ -153,7 +153,7 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
                 )
               }
             >
-              <i class="face add">
+              <i class="avatar add">
                 <Icon name="plus" />
               </i>
               {t.invitePeople}
@@ -170,7 +170,7 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
                 openSheet((await import('../assistant/group.tsx')).addAssistantSheet(conversation_id, absent))
               }
             >
-              <i class="face add">
+              <i class="avatar add">
                 <Icon name="ask" />
               </i>
               {t.addAssistant}
@@ -220,7 +220,7 @@ function MemberRow(shown: MemberRowProps) {
     <li onContextMenu={items.length ? menu : undefined}>
       <button class="wide" data-item tabIndex={-1} onClick={() => void openPerson(id)}>
         <PersonAvatar id={id} size={36} presence />
-        <span class="grow cut">
+        <span class="grow truncate">
           <b dir="auto">{nameOf(p)}</b>
           <br />
           <span class="small soft">{statusOf(m)}</span>

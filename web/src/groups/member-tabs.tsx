@@ -45,7 +45,7 @@ export function MemberTabs({
       {parts.length === 1 ? (
         <h2>{parts[0]![1]}</h2>
       ) : (
-        <div class="tabs parts" role="group" aria-label={t.whatToShow}>
+        <div class="tabs section-tabs" role="group" aria-label={t.whatToShow}>
           {parts.map(([p, name]) => (
             <button
               key={p}

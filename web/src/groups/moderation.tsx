@@ -94,7 +94,7 @@ function Roles({ group, member: { user_id = '', title: was = '', roles = [], lap
           <p class="small soft">{strings.noRoles}</p>
         )}
       </form>
-      <footer class="ends">
+      <footer class="form-actions">
         <button form="roles" class="button main">
           {t.save}
         </button>
@@ -149,7 +149,7 @@ function Restrict({ group, member: { user_id = '', restriction }, done }: Props)
           </>
         )}
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         {restriction && (
           <button class="button" onClick={send([])}>
             {strings.lift}
@@ -196,7 +196,7 @@ function Ban({ group, member: { user_id = '' }, done }: Props) {
           )}
         </ul>
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" onClick={closeSheet}>
           {t.cancel}
         </button>

@@ -70,7 +70,7 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
           </p>
         )}
       </PeoplePicker>
-      <footer class="ends">
+      <footer class="form-actions">
         {!chosen.value.length && (
           <button class="button" onClick={leave(() => navigate('#/public'))}>
             {ofPublic.title}
@@ -91,7 +91,7 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
         </button>
         {only && (
           <button class="button main" onClick={write}>
-            <span class="cut">{t.writeTo(nameOf(person(only)))}</span>
+            <span class="truncate">{t.writeTo(nameOf(person(only)))}</span>
           </button>
         )}
       </footer>
@@ -183,10 +183,10 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
             />
           )}
         </ul>
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {refused.value}
         </p>
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={back}>
             {t.back}
           </button>

@@ -45,7 +45,7 @@ export function usePhotoField(group?: GetGroupResponse) {
       <div class="photo-field">
         <button type="button" onClick={pick}>
           {preview || (
-            <i class="face group add">
+            <i class="avatar group add">
               <Icon name="photo" />
             </i>
           )}
@@ -57,7 +57,7 @@ export function usePhotoField(group?: GetGroupResponse) {
           </button>
         )}
         {unreadable.value && (
-          <p class="small wrong" role="alert">
+          <p class="small error-text" role="alert">
             {fileStrings.noImage}
           </p>
         )}
@@ -73,7 +73,7 @@ export function usePhotoField(group?: GetGroupResponse) {
 }
 
 const Preview = ({ photo }: { photo: Blob }) => (
-  <span class="face group">
+  <span class="avatar group">
     <img src={useObjectUrl(photo)} alt="" />
   </span>
 );

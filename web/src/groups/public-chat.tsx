@@ -56,7 +56,7 @@ export function PublicChat({ group, recheck, children }: Props) {
     </Sheet>
   );
   return (
-    <section class="talk" aria-label={group.name}>
+    <section class="main-pane" aria-label={group.name}>
       <header class="bar">
         <a class="icon up" href="#/" aria-label={t.backToChats}>
           <Icon name="back" />
@@ -64,10 +64,10 @@ export function PublicChat({ group, recheck, children }: Props) {
         <div class="title grow">
           <ChatAvatar dialog={d} size={38} />
           <span class="grow">
-            <h1 class="who cut" dir="auto">
+            <h1 class="headline truncate" dir="auto">
               {group.name}
             </h1>
-            <p class="small soft cut">
+            <p class="small soft truncate">
               @{group.username} · {memberCountLabel(d)}
             </p>
           </span>
@@ -77,7 +77,7 @@ export function PublicChat({ group, recheck, children }: Props) {
         </button>
       </header>
       <PinnedBar conversation={conversation} />
-      {!loaded.before && !messagesOf(loaded).length && <p class="kept small soft">{strings.noMessages}</p>}
+      {!loaded.before && !messagesOf(loaded).length && <p class="chat-notice small soft">{strings.noMessages}</p>}
       <History dialog={d} seq={route.value.at === 'chat' ? route.value.seq : undefined} />
       <footer class="closed">{children}</footer>
     </section>

@@ -36,7 +36,7 @@ export function RemovedMembers({ conversation: conversation_id }: { conversation
           {items.value?.map((u) => (
             <li key={u.user_id}>
               <PersonAvatar id={u.user_id!} size={36} />
-              <span class="grow cut">
+              <span class="grow truncate">
                 <b dir="auto">{nameOf(person(u.user_id!))}</b>
                 <br />
                 <span class="small soft">

@@ -22,7 +22,7 @@ export function CustomRoles({ group }: { group: GetGroupResponse }) {
             aria-haspopup="dialog"
             onClick={() => openSheet(() => <Editor group={group} old={{}} />)}
           >
-            <i class="face add">
+            <i class="avatar add">
               <Icon name="plus" />
             </i>
             {strings.newRole}
@@ -108,7 +108,7 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
         </ul>
       </form>
       <ChangePreview group={group} from={old} to={role.value} refused={refused.value} />
-      <footer class="ends">
+      <footer class="form-actions">
         {old.id && (
           <button class="button bad" onClick={remove}>
             {strings.deleteRole}
@@ -150,7 +150,7 @@ function ChangePreview({
   ).filter(([, , rights]) => rights.length);
   return (
     <div class="outcome small" role="status" tabIndex={0}>
-      {refused && <p class="wrong">{refused}</p>}
+      {refused && <p class="error-text">{refused}</p>}
       {lines.map(([kind, says, rights]) => (
         <p key={says} class={kind}>
           <b>{says}</b> {rightNames(rights)}

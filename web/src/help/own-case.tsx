@@ -41,13 +41,13 @@ function OwnCaseSheet({ initialId }: { initialId?: number }) {
       {loaded && <Status case={loaded.case} />}
       <div class="scroll own-case" role="log" aria-label={t.messages} tabIndex={0} ref={log}>
         {!id.value && (
-          <div class="nothing">
+          <div class="empty-state">
             <Icon name="chats" />
             <h3>{strings.howCanWeHelp}</h3>
             <p class="small soft">{strings.supportIntro}</p>
           </div>
         )}
-        {loaded === null && <p class="nothing soft">{strings.unavailable}</p>}
+        {loaded === null && <p class="empty-state soft">{strings.unavailable}</p>}
         {loaded?.entries.map((entry, i) => (
           <Entry key={i} entry={entry} caseId={id.value!} />
         ))}

@@ -154,7 +154,7 @@ function summarize(items: ItemResult[]) {
 const Step = ({ buttons, children }: { buttons: ComponentChildren; children: ComponentChildren }) => (
   <>
     <div class="form scroll import">{children}</div>
-    <footer class="ends">{buttons}</footer>
+    <footer class="form-actions">{buttons}</footer>
   </>
 );
 

@@ -54,8 +54,8 @@ export function Results({ conversation, bot, query }: { conversation: number; bo
               <button type="button" data-item tabIndex={-1} onClick={() => choose(r)}>
                 <Thumbnail result={r} />
                 <span class={grid ? 'sr' : 'grow'} dir="auto">
-                  <b class="cut">{r.title ?? strings.result(i + 1)}</b>
-                  <span class="small soft cut">{r.description}</span>
+                  <b class="truncate">{r.title ?? strings.result(i + 1)}</b>
+                  <span class="small soft truncate">{r.description}</span>
                 </span>
               </button>
             </li>

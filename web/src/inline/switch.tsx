@@ -30,7 +30,7 @@ export function switchInline(conversation: number, botId: string, button: Keyboa
           <li key={d.conversation_id}>
             <button class="wide" data-item tabIndex={-1} onClick={() => choose(d.conversation_id!)}>
               <ChatAvatar dialog={d} size={36} />
-              <b class="grow cut" dir="auto">
+              <b class="grow truncate" dir="auto">
                 {titleOf(d)}
               </b>
             </button>

@@ -42,11 +42,11 @@ function CrossBorderSheet({ resolve }: { resolve(agreed: boolean): void }) {
             <p class="small soft">{words.optional}</p>
           </>
         )}
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {error}
         </p>
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" onClick={closeSheet}>
           {words.decline}
         </button>
@@ -68,7 +68,7 @@ const Recipient = ({ processor: p }: { processor: Processor }) => (
       <p class="small soft">{strings.crossBorder.data(p.fields?.map((f) => f.about).join('; ') ?? '')}</p>
       <p class="small soft">{strings.crossBorder.basis(p.transfer_basis ?? '')}</p>
       {p.privacy && (
-        <p class="small marked">
+        <p class="small markdown">
           <a href={p.privacy} target="_blank" rel="noreferrer">
             {strings.crossBorder.privacy}
           </a>

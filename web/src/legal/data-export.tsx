@@ -29,7 +29,7 @@ export const warnOfExport = ({ from }: ExportTimes) =>
   openSheet(() => (
     <Sheet title={strings.copyAsked}>
       <p class="soft pad">{strings.copyAskedSays(formatDateTime(from!))}</p>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" onClick={settle}>
           {strings.itWasMe}
         </button>
@@ -52,7 +52,7 @@ export const warnOfOperatorExport = (at: number) =>
   openSheet(() => (
     <Sheet title={strings.copyTaken}>
       <p class="soft pad">{strings.copyTakenSays(formatDateTime(at))}</p>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" onClick={settle}>
           {t.understood}
         </button>

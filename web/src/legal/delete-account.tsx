@@ -88,10 +88,10 @@ export function DeleteAccount() {
             }}
           />
         </label>
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {refused.value}
         </p>
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>

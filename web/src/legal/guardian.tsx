@@ -66,7 +66,7 @@ export function Guardian() {
         <ul class="rows people">
           <li>
             <PersonAvatar id={id} size={36} />
-            <b class="grow cut" dir="auto">
+            <b class="grow truncate" dir="auto">
               {nameOf(person(id))}
             </b>
           </li>
@@ -80,7 +80,7 @@ export function Guardian() {
             </>
           )}
         </div>
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button" onClick={closeSheet}>
             {t.close}
           </button>
@@ -155,7 +155,7 @@ export function Wards() {
             />
           </ul>
         )}
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {refused.value}
         </p>
         {!whose.value &&
@@ -163,7 +163,7 @@ export function Wards() {
             <ul key={user_id} class="rows people" aria-label={nameOf(person(user_id))}>
               <li>
                 <PersonAvatar id={user_id} size={36} />
-                <b class="grow cut" dir="auto">
+                <b class="grow truncate" dir="auto">
                   {nameOf(person(user_id))}
                 </b>
                 <button type="button" class="button little" onClick={() => end(user_id)}>
@@ -173,7 +173,7 @@ export function Wards() {
               <WardPurposes chosen={purposes} set={(chosen) => allow(user_id, chosen)} />
             </ul>
           ))}
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={closeSheet}>
             {t.close}
           </button>

@@ -4,7 +4,7 @@ import { isSafeUrl } from '../components/text/spans.ts';
 
 /** Markdown renders the terms. It never interprets HTML or loads images. */
 export const Markdown = ({ text }: { text: string }) => (
-  <div class="marked" dir="auto">
+  <div class="markdown" dir="auto">
     {parseDocument(text).map(render)}
   </div>
 );

@@ -154,7 +154,7 @@ export function RequiredSteps() {
           }}
         />
       )}
-      <p class="small wrong" role="alert">
+      <p class="small error-text" role="alert">
         {refused.value}
       </p>
       <button class="button plain" onClick={signOut}>

@@ -45,7 +45,7 @@ export function Terms() {
  * with custom terms.
  */
 const ProcessorsLink = () => (
-  <p class="marked below">
+  <p class="markdown below">
     <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank" rel="noopener">
       {strings.register}
     </a>

@@ -18,7 +18,7 @@ import { shares, useShare } from './shares.ts';
 import { formatTimeLeft, strings, failureMessage } from './strings.ts';
 
 export const LiveBanner = () => (
-  <aside class="lives" aria-label={t.liveLocation}>
+  <aside class="live-shares" aria-label={t.liveLocation}>
     {ownShares.value.live?.map((item) => (
       <ShareRow key={`${item.conversation_id}/${item.seq}`} item={item} />
     ))}
@@ -35,11 +35,11 @@ function ShareRow({ item }: { item: Item }) {
   const failure = item.here && locationError.value;
   const unseen = share?.unseen && !stops;
   return (
-    <p class={failure || unseen ? 'strip' : 'strip on-the-move'}>
+    <p class={failure || unseen ? 'banner' : 'banner live-active'}>
       <Icon name={failure || unseen ? 'warn' : 'activity'} small />
       <span class="grow">
         <span>{strings.sharing}</span>
-        <span class="cut">
+        <span class="truncate">
           {stops ? strings.stopping : formatTimeLeft(item.until!)}
           {chat && (
             <>
@@ -57,7 +57,7 @@ function ShareRow({ item }: { item: Item }) {
           {unseen && (
             <>
               {strings.unseen}{' '}
-              <button class="opener" aria-haspopup="dialog" onClick={openRule}>
+              <button class="audience-button" aria-haspopup="dialog" onClick={openRule}>
                 {strings.chooseWho}
               </button>
             </>
@@ -111,7 +111,7 @@ export function Alert({ inside }: { inside?: number }) {
   return (
     <div role="alert">
       {near && other && (
-        <p class="strip">
+        <p class="banner">
           <Icon name="bell" small />
           <b class="grow">
             {strings.cameNear(

@@ -14,7 +14,11 @@ export const LiveMap = ({ list, label, still }: { list: readonly Share[]; label:
     shapes={list.flatMap(({ point, trail }) => [{ center: point!, radius: point!.accuracy_m ?? 0 }, { line: trail }])}
     overlay={(view) =>
       list.map((share) => (
-        <span key={share.seq} class={isStale(share) ? 'walker past' : 'walker'} style={positionOf(view, share.point!)}>
+        <span
+          key={share.seq}
+          class={isStale(share) ? 'live-marker past' : 'live-marker'}
+          style={positionOf(view, share.point!)}
+        >
           {Boolean(share.point!.heading) && <i style={{ rotate: `${share.point!.heading}deg` }} />}
           <PersonAvatar id={share.user_id!} size={30} />
         </span>

@@ -59,7 +59,7 @@ export function LocationMessage({
   return (
     <>
       {hasMap && (
-        <div class="glimpse">
+        <div class="map-preview">
           <button aria-haspopup="dialog" aria-label={strings.enlargeMap} onClick={enlarge} />
           <PointMap {...map} still />
         </div>
@@ -112,7 +112,7 @@ function LiveLocation({ conversation, seq }: { conversation: number; seq: number
   return (
     <>
       {share && (
-        <div class="glimpse">
+        <div class="map-preview">
           <button
             aria-label={strings.showAll}
             aria-haspopup="dialog"
@@ -121,7 +121,7 @@ function LiveLocation({ conversation, seq }: { conversation: number; seq: number
           {share.point ? (
             <LiveMap still list={[share]} label={strings.mapOf(whose(share))} />
           ) : (
-            <span class="ground small soft">{strings.noPoint}</span>
+            <span class="map-frame small soft">{strings.noPoint}</span>
           )}
         </div>
       )}

@@ -66,14 +66,14 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
   });
 
   const status = (
-    <p class={`fixing small ${trouble.value ? 'failed' : 'soft'}`} role="status">
+    <p class={`location-status small ${trouble.value ? 'failed' : 'soft'}`} role="status">
       {trouble.value || (busy.value && strings.locating)}
     </p>
   );
   if (asking.value) {
     return (
       <Sheet key="consent" title={strings.consentAsk}>
-        <div class="pad scroll agreeing" tabIndex={0}>
+        <div class="pad scroll consent-form" tabIndex={0}>
           {strings.consentSays.map((text, i) => (
             <p key={text} class={i ? 'soft' : ''}>
               {text}
@@ -81,7 +81,7 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
           ))}
         </div>
         {status}
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button" autofocus onClick={closeSheet}>
             {t.cancel}
           </button>

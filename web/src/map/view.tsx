@@ -38,7 +38,7 @@ export function MapView({ children, ...props }: MapProps & { children?: Componen
     return () => observer.disconnect();
   }, []);
   return (
-    <figure class="ground" ref={box}>
+    <figure class="map-frame" ref={box}>
       {seen.value && <Lazy load={() => import('./leaflet.tsx')} what="LeafletMap" props={props} quiet={props.still} />}
       {children}
     </figure>

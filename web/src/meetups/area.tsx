@@ -74,9 +74,9 @@ export function MeetupArea({ area }: { area: string }) {
         <AreaLabel area={area} />
       </p>
       <MeetupMap area={area} />
-      <p class="acts">
+      <p class="actions">
         <a
-          class="further"
+          class="more-link"
           ref={first}
           target="_blank"
           rel="noopener noreferrer"
@@ -84,7 +84,7 @@ export function MeetupArea({ area }: { area: string }) {
         >
           {strings.openMap}
         </a>
-        <button class="further" onClick={() => void measure()}>
+        <button class="more-link" onClick={() => void measure()}>
           {strings.howFar}
         </button>
         <span role="status">{far.value}</span>

@@ -95,7 +95,7 @@ function Attendees({ g: first, renew }: MeetupState) {
         )}
         <div role="status">
           {outcome.value && (
-            <p class={outcome.value.warn ? 'notice warn' : 'notice fine'}>
+            <p class={outcome.value.warn ? 'notice warn' : 'notice success-text'}>
               <Icon name={outcome.value.warn ? 'warn' : 'check'} />
               <span class="grow">{outcome.value.says()}</span>
             </p>
@@ -261,7 +261,7 @@ function Row({
         {state === 'WAITING' && <span class="place small faint num">{formatNumber(place)}</span>}
         <PersonAvatar id={user_id} size={36} />
         <span class="grow">
-          <span class="cut" dir="auto">
+          <span class="truncate" dir="auto">
             {name}
           </span>
           {guests > 0 && <span class="small soft">{strings.withGuests(guests)}</span>}
@@ -303,7 +303,7 @@ function Row({
         </button>
       )}
       {asking.value && (
-        <p class="acts">
+        <p class="actions">
           <span class="grow small soft">{strings.turnAwaySays}</span>
           <button class="button little bad" onClick={() => turnAway(false)}>
             {strings.turnAway}

@@ -64,7 +64,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
               <Icon name="event" small />
               {strings.openInCalendar}
             </a>
-            <p class="acts">
+            <p class="actions">
               <label class="field grow">
                 <input
                   readOnly
@@ -78,14 +78,14 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
             </p>
           </>
         )}
-        <p class="small fine" role="status">
+        <p class="small success-text" role="status">
           {said.value}
         </p>
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {wrong.value}
         </p>
         {path && <p class="small faint">{strings.renewSays}</p>}
-        <footer class="ends">
+        <footer class="form-actions">
           {path ? (
             <>
               <button

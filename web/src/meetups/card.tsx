@@ -73,7 +73,7 @@ export function Meetup({
   const listed = useSignal(Boolean(whole));
   if (!g)
     return (
-      <p class="prosaic" aria-busy={g === undefined}>
+      <p class="plain-text" aria-busy={g === undefined}>
         {plain}
       </p>
     );
@@ -121,7 +121,7 @@ function Heading({ g, linked }: { g: MeetupItem; linked?: boolean }) {
     <header>
       <DateBadge of={g} lit />
       <div class="grow">
-        <h2 dir="auto" class={g.cancelled ? 'struck' : undefined}>
+        <h2 dir="auto" class={g.cancelled ? 'strikethrough' : undefined}>
           {linked ? <a href={toDate(g)}>{g.title}</a> : g.title}
         </h2>
         <p class="small soft">
@@ -131,7 +131,7 @@ function Heading({ g, linked }: { g: MeetupItem; linked?: boolean }) {
           </time>
           {isActive(g) ? '\u00a0· ' : ' '}
           {isActive(g) ? (
-            <span class="keep-line">{left > 0 ? formatTimeUntil(left) : strings.underWay}</span>
+            <span class="nowrap">{left > 0 ? formatTimeUntil(left) : strings.underWay}</span>
           ) : (
             <span class={g.cancelled ? 'chip bad' : 'chip'}>{g.cancelled ? strings.calledOff : strings.over}</span>
           )}
@@ -153,7 +153,7 @@ function Recurrence({ g, listed }: { g: MeetupItem; listed: Signal<boolean> }) {
         {strings.dateOf(g.date!, g.dates!)}
         {' · '}
         <button
-          class="further"
+          class="more-link"
           aria-expanded={listed.value}
           onClick={() => {
             listed.value = !listed.value;
@@ -223,7 +223,7 @@ function Place({ g, brief }: { g: MeetupItem; brief?: boolean }) {
       <Icon name="place" small />
       <div class="grow">
         {g.address && (
-          <p class={brief ? 'prosaic three' : 'prosaic'}>
+          <p class={brief ? 'plain-text line-clamp' : 'plain-text'}>
             <MessageText said={{ text: g.address }} />
           </p>
         )}
@@ -234,7 +234,7 @@ function Place({ g, brief }: { g: MeetupItem; brief?: boolean }) {
           (shown.value ? (
             <Lazy key={area} load={() => import('./area.tsx')} what="MeetupArea" props={{ area }} quiet />
           ) : (
-            <button class="further" onClick={show}>
+            <button class="more-link" onClick={show}>
               {strings.showArea}
             </button>
           ))}
@@ -277,7 +277,7 @@ function AttendeeSummary({ g, renew }: MeetupState) {
   const said = (
     <>
       {people?.length ? (
-        <span class="faces">
+        <span class="avatar-stack">
           {people.slice(0, faces.shown).map((p) => (
             <PersonAvatar key={p.user_id} id={p.user_id!} size={26} />
           ))}
@@ -291,10 +291,10 @@ function AttendeeSummary({ g, renew }: MeetupState) {
       </span>
     </>
   );
-  if (!g.member || !(going || maybe)) return <p class="detail gathered">{said}</p>;
+  if (!g.member || !(going || maybe)) return <p class="detail attendee-summary">{said}</p>;
   return (
     <button
-      class="detail gathered"
+      class="detail attendee-summary"
       aria-haspopup="dialog"
       title={strings.whoComes}
       onClick={() => showPeople({ g, renew })}
@@ -317,7 +317,7 @@ function Tools({ g, renew }: MeetupState) {
   ];
   if (!isActive(g) && !lists && !changes) return null;
   return (
-    <p class="acts">
+    <p class="actions">
       {lists && (
         <button class="button little" aria-haspopup="dialog" onClick={() => showPeople({ g, renew })}>
           <Icon name="people" small />
@@ -327,13 +327,13 @@ function Tools({ g, renew }: MeetupState) {
       {isActive(g) && (
         <button class="button little" aria-haspopup="menu" onClick={menu('calendarMenu')}>
           <Icon name="event" small />
-          <span class={changes ? 'roomy-word' : undefined}>{strings.addToCalendar}</span>
+          <span class={changes ? 'wide-only' : undefined}>{strings.addToCalendar}</span>
         </button>
       )}
       {changes && (
         <button class="button little" aria-haspopup="menu" onClick={menu('meetupMenu')}>
           <Icon name="settings" small />
-          <span class="roomy-word">{strings.manage}</span>
+          <span class="wide-only">{strings.manage}</span>
         </button>
       )}
     </p>

@@ -225,16 +225,16 @@ function Form({
   return (
     <Sheet title={title}>
       <form
-        class="form scroll founding planned"
+        class="form scroll create-form meetup-form"
         onSubmit={submit}
         onInput={() => {
           wrong.value = '';
         }}
       >
         {children}
-        <footer class="ends">
+        <footer class="form-actions">
           <div class="grow small">
-            <p class="wrong" role="alert">
+            <p class="error-text" role="alert">
               {wrong.value}
             </p>
             {note && !wrong.value && <p class="soft">{errorMessage(note)}</p>}
@@ -444,11 +444,11 @@ function Area({ now: { area }, set }: FieldProps<Fields>) {
           quiet
         />
       )}
-      <div class="acts">
+      <div class="actions">
         {area && (
-          <p class="field grow settled">
+          <p class="field grow selected-area">
             <Icon name="place" small />
-            <span class="cut">
+            <span class="truncate">
               {town.value.area === area && `${town.value.name} · `}
               <Lazy load={grid} what="AreaLabel" props={{ area }} quiet />
             </span>
@@ -466,7 +466,7 @@ function Area({ now: { area }, set }: FieldProps<Fields>) {
         </button>
       </div>
       {area && <Lazy load={grid} what="MeetupMap" props={{ area, move: (to) => set({ area: to }) }} quiet />}
-      <p class={error.value ? 'small wrong' : 'small faint'} aria-live="polite">
+      <p class={error.value ? 'small error-text' : 'small faint'} aria-live="polite">
         {error.value || strings.areaSays}
       </p>
     </div>

@@ -32,7 +32,7 @@ export function MeetupSidebar({ coming: [next, ...rest], renew }: UpcomingProps)
               <h2>{strings.later}</h2>
               <a href={toTribe(next.conversation_id!, 'events')}>{strings.allEvents}</a>
             </header>
-            <ul class="afterwards">
+            <ul class="later-meetups">
               {rest.map((g) => (
                 <li key={keyOf(g)}>
                   <MeetupRow item={g} brief />
@@ -60,7 +60,7 @@ const Subscribe = ({ tribe }: { tribe: number }) => (
     onClick={() => void import('./calendar.tsx').then((m) => m.subscribe(tribe))}
   >
     <Icon name="event" small />
-    <span class={tribe ? 'roomy-word' : undefined}>{strings.subscribe}</span>
+    <span class={tribe ? 'wide-only' : undefined}>{strings.subscribe}</span>
   </button>
 );
 
@@ -77,7 +77,7 @@ export function TribeEvents({
   const organises = rights.includes('SEND') && rights.includes('ORGANISE');
   return (
     <>
-      <div class="acts planning">
+      <div class="actions meetup-toolbar">
         <div class="tabs" role="group" aria-label={strings.which}>
           {[false, true].map((r) => (
             <button
@@ -91,7 +91,7 @@ export function TribeEvents({
             </button>
           ))}
         </div>
-        <p class="acts">
+        <p class="actions">
           {member && <Subscribe tribe={conversation} />}
           {organises && (
             <button
@@ -175,7 +175,7 @@ export function MyEvents() {
   );
   return (
     <>
-      <p class="acts at-end">
+      <p class="actions at-end">
         <Subscribe tribe={0} />
       </p>
       <Agenda all={all && unhidden(all)} away>

@@ -35,13 +35,13 @@ export function MeetupNotice({ notice, title }: { notice: PostNotice; title: str
       {g ? (
         <DateBadge of={g} lit />
       ) : (
-        <i class="face add gone">
+        <i class="avatar add gone">
           <Icon name="event" />
         </i>
       )}
       <span class="grow">
         <b>{title}</b>
-        <span class="small soft three" dir="auto">
+        <span class="small soft line-clamp" dir="auto">
           {g
             ? joinWithDots(g.title, formatStart(g.starts_at!))
             : g === null
@@ -57,20 +57,20 @@ export function MeetupNotice({ notice, title }: { notice: PostNotice; title: str
 export function SharedMeetup({ conversation, seq, plain }: { conversation: number; seq: number; plain: string }) {
   const g = useMeetup(conversation, seq);
   return g === undefined ? null : (
-    <a class="handed" href={toTribe(conversation, seq)} tabIndex={-1}>
+    <a class="shared-preview" href={toTribe(conversation, seq)} tabIndex={-1}>
       {g && <DateBadge of={g} lit />}
       {g ? (
         <span class="grow">
-          <b class="cut" dir="auto">
+          <b class="truncate" dir="auto">
             {g.title}
           </b>
-          <span class="small cut">{formatRange(g)}</span>
-          <span class={g.cancelled ? 'small wrong cut' : 'small soft cut'} dir="auto">
+          <span class="small truncate">{formatRange(g)}</span>
+          <span class={g.cancelled ? 'small error-text truncate' : 'small soft truncate'} dir="auto">
             {isActive(g) ? g.tribe : statusLabel(g)}
           </span>
         </span>
       ) : (
-        <span class="three" dir="auto">
+        <span class="line-clamp" dir="auto">
           {plain}
         </span>
       )}

@@ -53,7 +53,7 @@ export function DateBadge({ of: g, lit, top }: { of: MeetupItem; lit?: boolean; 
   const at = g.starts_at!;
   const above = top ?? (!isOver(g) && at - now() < 6 * day ? 'weekday' : 'month');
   return (
-    <span class={`leaf${g.cancelled ? ' off' : lit && !isOver(g) ? ' lit' : ''}`} aria-hidden="true">
+    <span class={`date-badge${g.cancelled ? ' off' : lit && !isOver(g) ? ' highlighted' : ''}`} aria-hidden="true">
       <span>{cachedFormatter(at, `leaf ${above}`, { [above]: 'short' })}</span>
       <b>{new Date(at).getDate()}</b>
     </span>
@@ -94,10 +94,10 @@ interface RowProps {
 /** MeetupRow links to one date of a meetup. It makes no requests, so it is cheap to use in long lists. */
 export function MeetupRow({ item: g, away, brief, top }: RowProps) {
   return (
-    <a class={brief ? 'dated' : 'dated roomy'} href={toDate(g)}>
+    <a class={brief ? 'meetup-row' : 'meetup-row spacious'} href={toDate(g)}>
       <DateBadge of={g} top={top} lit={!brief && (g.organises || g.mine?.state === 'GOING')} />
       <span class="grow">
-        <b class={g.cancelled ? 'cut struck' : 'cut'} dir="auto">
+        <b class={g.cancelled ? 'truncate strikethrough' : 'truncate'} dir="auto">
           {g.title}
         </b>
         {brief ? (
@@ -113,7 +113,7 @@ export function MeetupRow({ item: g, away, brief, top }: RowProps) {
             )}
           </span>
         )}
-        <span class={g.cancelled ? 'small wrong' : 'small faint'}>{statusLabel(g)}</span>
+        <span class={g.cancelled ? 'small error-text' : 'small faint'}>{statusLabel(g)}</span>
       </span>
     </a>
   );

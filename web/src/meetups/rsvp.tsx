@@ -83,13 +83,13 @@ export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boole
   };
   const going = queued ? strings.answers.WAITING : !seated && isFull(g, guests) ? strings.wait : strings.answers.GOING;
   return (
-    <div class="answering">
+    <div class="rsvp">
       <div class="replies" role="group" aria-label={strings.areYouGoing}>
         {answers.map((a) => (
           <button
             key={a}
             aria-pressed={a === state}
-            class={a !== 'GOING' ? undefined : seated ? 'seated' : queued ? 'queued' : undefined}
+            class={a !== 'GOING' ? undefined : seated ? 'confirmed' : queued ? 'queued' : undefined}
             onClick={(e) => press(a, e)}
           >
             {a === state && <Icon name={sending || queued ? 'clock' : 'check'} small />}
@@ -115,7 +115,7 @@ export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boole
         )}
       </p>
       {wishes && state !== 'NOT_GOING' && (
-        <div class="wishes small">
+        <div class="rsvp-options small">
           <label title={strings.unlistedSays}>
             <input
               type="checkbox"

@@ -94,7 +94,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           aria-hidden="true"
           onClick={() => void openPerson(message.by!)}
         >
-          <span class="cut">{by}</span>
+          <span class="truncate">{by}</span>
           <UserBadge of={person(message.by)} />
         </button>
       )}
@@ -115,7 +115,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       ) : sticker ? (
         <StickerFrame sticker={sticker} place={{ conversation_id: conversation, seq: message.seq }} />
       ) : body.content.location || body.content.live ? (
-        <div class="located">
+        <div class="embed">
           <Lazy
             load={place}
             what="LocationMessage"
@@ -124,7 +124,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           />
         </div>
       ) : body.content.invoice || body.content.payment_receipt ? (
-        <div class="located">
+        <div class="embed">
           <Lazy
             load={() => import('../bots/payment-message.tsx')}
             what="PaymentMessage"
@@ -148,7 +148,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           seq={message.seq}
         />
       ) : body.content.shared_post && trusted ? (
-        <div class="located handing">
+        <div class="embed post-embed">
           <Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet />
         </div>
       ) : frame ? (
@@ -180,7 +180,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           quiet
         />
       )}
-      <span class="at" title={formatDateTime(message.at)}>
+      <span class="timestamp" title={formatDateTime(message.at)}>
         {body.generated && !body.generated.notice && (
           <>
             <Icon name="ask" small />
@@ -204,7 +204,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       {trusted && body.markup?.kind === 'INLINE_KEYBOARD' && (
         <Lazy load={() => import('../bots/keyboard.tsx')} what="InlineKeyboard" props={{ dialog: d, message }} quiet />
       )}
-      <button class="icon act" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
+      <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
     </div>
   );
 }
@@ -240,7 +240,7 @@ function Content({ message, imageUrl, onCommand }: { message: Message['body']; i
     return (
       <>
         <img src={imageUrl} alt={t.photo} />
-        <span class="words" dir="auto">
+        <span class="message-text" dir="auto">
           {message.content?.image?.caption}
         </span>
       </>
@@ -251,7 +251,7 @@ function Content({ message, imageUrl, onCommand }: { message: Message['body']; i
   return text ? (
     <MessageText said={text} onCommand={onCommand} />
   ) : (
-    <span class="words soft">{previewText(message)}</span>
+    <span class="message-text soft">{previewText(message)}</span>
   );
 }
 
@@ -273,7 +273,7 @@ export function Quote({ conversation, message }: { conversation: number; message
     <a class="quote" tabIndex={-1} href={toChat(conversation, seq)}>
       <span class="sr">{t.goToAnswered}: </span>
       {who && <b dir="auto">{who}</b>}
-      <span class="cut" dir="auto">
+      <span class="truncate" dir="auto">
         {part ? <IsolatedText text={part} /> : <PreviewText message={body} />}
       </span>
     </a>
@@ -322,9 +322,9 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
       )}
       <LinkCard link={content?.text?.preview} />
       {error && <span class="from refused">{error.message}</span>}
-      <span class="at">
+      <span class="timestamp">
         {error ? (
-          <button class="again" tabIndex={-1} onClick={choose}>
+          <button class="retry" tabIndex={-1} onClick={choose}>
             <Icon name="warn" small />
             {mayBeSent(sending) ? t.tryAgain : t.notSent}
           </button>
@@ -335,7 +335,7 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
           </>
         )}
       </span>
-      <button class="icon act" aria-label={t.messageMenu} tabIndex={-1} onClick={choose} />
+      <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={choose} />
     </div>
   );
 }

@@ -217,7 +217,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
       {about && (
         <div class="about">
           <Icon name={edits ? 'write' : 'reply'} />
-          <span class="grow cut">
+          <span class="grow truncate">
             <b>
               {edits
                 ? t.editing
@@ -225,7 +225,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
                     about.by === me.value ? t.you_ : about.body.system ? t.system : nameOf(person(about.by ?? '')),
                   )}
             </b>
-            <span class="soft cut" dir="auto">
+            <span class="soft truncate" dir="auto">
               <PreviewText message={about.body} />
             </span>
           </span>

@@ -83,7 +83,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
       </div>
       {/* biome-ignore lint/a11y/useKeyWithClickEvents: handles events that bubble from its buttons */}
       {/* biome-ignore lint/a11y/noStaticElementInteractions: handles events that bubble from its buttons */}
-      <div class="leaps" onClick={() => box.current!.focus({ preventScroll: true })}>
+      <div class="jump-buttons" onClick={() => box.current!.focus({ preventScroll: true })}>
         {past && <JumpButton to="up" unread={unread} go={() => view.up()} />}
         {view.far.value && <JumpButton to="down" unread={past ? 0 : unread} go={() => view.down()} />}
       </div>

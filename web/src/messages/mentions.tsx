@@ -164,7 +164,7 @@ export function useMentions(d: Dialog, written: RichText, take: (next: RichText 
   };
   const list = found.length > 0 && (
     // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: the ARIA listbox pattern
-    <ul class="offer card" role="listbox" aria-label={t.mentionWhom}>
+    <ul class="suggestions card" role="listbox" aria-label={t.mentionWhom}>
       {found.map((p, i) => (
         // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the text field
         <li
@@ -184,15 +184,15 @@ export function useMentions(d: Dialog, written: RichText, take: (next: RichText 
                 <Icon name="people" />
               </span>
               <b>@all</b>
-              <span class="small soft cut">{t.mentionAll}</span>
+              <span class="small soft truncate">{t.mentionAll}</span>
             </>
           ) : (
             <>
               <PersonAvatar id={p.user_id} size={28} />
-              <b class="cut" dir="auto">
+              <b class="truncate" dir="auto">
                 {nameOf(p)}
               </b>
-              {p.username && <span class="small soft cut">@{p.username}</span>}
+              {p.username && <span class="small soft truncate">@{p.username}</span>}
             </>
           )}
         </li>

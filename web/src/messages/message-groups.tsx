@@ -86,7 +86,7 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
       );
     if (i === line && fresh!.count >= many && !isEncrypted(d.conversation_id)) {
       out.push(
-        <li class="sum" key="sum">
+        <li class="summary-prompt" key="sum">
           <button
             class="button little"
             aria-haspopup="dialog"
@@ -107,17 +107,17 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
       <li
         class={
           mine
-            ? 'turn mine'
+            ? 'message-group mine'
             : first.body.system && !isService(d)
-              ? 'turn alone system'
+              ? 'message-group no-avatar system'
               : signed(first)
-                ? 'turn'
-                : 'turn alone'
+                ? 'message-group'
+                : 'message-group no-avatar'
         }
         key={keyOf(turn)}
       >
         {!mine && signed(first) && <AuthorAvatar id={first.by ?? ''} />}
-        <div class="says">
+        <div class="message-stack">
           {turn.map((m, n) => (
             <Bubble
               key={m.seq}
@@ -139,8 +139,8 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
   showActivity(Infinity);
   if (unsent.length && !endsWithOwn) {
     out.push(
-      <li class="turn mine" key="unsent">
-        <div class="says">
+      <li class="message-group mine" key="unsent">
+        <div class="message-stack">
           {unsent.map((s) => (
             <UnsentMessage key={s.id} sending={s} />
           ))}
@@ -192,13 +192,13 @@ function useKeys() {
 function AuthorAvatar({ id }: { id: string }) {
   if (!id)
     return (
-      <span class="whose">
+      <span class="author-avatar">
         <PersonAvatar id="" size={34} />
       </span>
     );
   return (
     <button
-      class="whose"
+      class="author-avatar"
       tabIndex={-1}
       aria-label={t.profileOf(nameOf(person(id)))}
       onClick={() => void openPerson(id)}

@@ -73,7 +73,7 @@ export function NewPoll({ dialog: d }: { dialog: Dialog }) {
             asked.value = next;
           }}
         />
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" disabled={!ready}>
             {t.createPoll}
           </button>

@@ -70,10 +70,10 @@ export const participantsSheet = (kind: ParticipantKind, dialog: Dialog, message
         {people.value?.map((p) => (
           <li key={p.user}>
             <PersonAvatar id={p.user} size={36} />
-            <b class="grow cut" dir="auto">
+            <b class="grow truncate" dir="auto">
               {nameOf(person(p.user))}
             </b>
-            <span class="small soft cut" dir="auto">
+            <span class="small soft truncate" dir="auto">
               {p.what}
             </span>
           </li>

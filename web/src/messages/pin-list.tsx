@@ -28,16 +28,16 @@ export function Pins({ conversation }: { conversation: number }) {
       <ul class="rows people scroll">
         {messages.map((m) => (
           <li key={m.seq}>
-            <a class="grow said" href={toChat(conversation, m.seq)} onClick={closeSheet}>
+            <a class="grow pinned-link" href={toChat(conversation, m.seq)} onClick={closeSheet}>
               {m.by && <PersonAvatar id={m.by} size={36} />}
               <span class="grow">
                 <span class="first">
-                  <b class="cut" dir="auto">
+                  <b class="truncate" dir="auto">
                     {authorOf(d, m)}
                   </b>
                   <span class="tiny soft">{formatShortTime(m.at)}</span>
                 </span>
-                <span class="three" dir="auto">
+                <span class="line-clamp" dir="auto">
                   <PreviewText message={m.body} />
                 </span>
               </span>
@@ -56,7 +56,7 @@ export function Pins({ conversation }: { conversation: number }) {
         ))}
       </ul>
       {may(d, 'pin') && messages.length > 1 && (
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button bad" onClick={unpin}>
             {t.unpinAll}
           </button>

@@ -94,7 +94,7 @@ export function PinnedBar({ conversation }: { conversation: number }) {
       <Icon name="pin" small />
       <a class="labeled grow" href={toChat(conversation, message.seq)}>
         <b>{t.pinned} </b>
-        <span class="soft cut" dir="auto">
+        <span class="soft truncate" dir="auto">
           <PreviewText message={message.body} />
         </span>
       </a>

@@ -31,7 +31,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
   const fixed = !known || !d.info || d.visitor || over || (quiz && mine.length > 0);
   return (
     <div class="poll" role="group" aria-label={kindOf(poll)}>
-      <b class="ask" dir="auto">
+      <b class="poll-question" dir="auto">
         {pollOf(body)}
       </b>
       <span class="kind">{known ? kindOf(poll) : t.poll}</span>
@@ -65,7 +65,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
         );
       })}
       {solution?.explanation && (
-        <p class="why" dir="auto">
+        <p class="explanation" dir="auto">
           {solution.explanation}
         </p>
       )}

@@ -39,7 +39,7 @@ function ScheduledList({ conversation }: { conversation: number }) {
         {unsent.map(({ id, request, held }) => (
           <li key={id}>
             <span class="grow">
-              <span class="three" dir="auto">
+              <span class="line-clamp" dir="auto">
                 <PreviewText message={{ content: request.content }} />
               </span>
               <span class="small soft">
@@ -67,7 +67,7 @@ function Item({ conversation: conversation_id, item }: { conversation: number; i
   return (
     <li>
       <span class="grow">
-        <span class="three" dir="auto">
+        <span class="line-clamp" dir="auto">
           <PreviewText message={{ content: item.content }} />
         </span>
         <span class="small soft">
@@ -157,7 +157,7 @@ function Change({ conversation, item }: { conversation: number; item: ScheduledI
             at.value = next;
           }}
         />
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" disabled={Boolean(text && !written.value.text.trim())}>
             {t.save}
           </button>
@@ -213,7 +213,7 @@ export const pickDateTime = (choose: (at: number, silent: boolean) => void) =>
               }}
             />
           </ul>
-          <footer class="ends">
+          <footer class="form-actions">
             <button class="button main">{t.sendThen(formatFutureTime(at.value))}</button>
           </footer>
         </form>

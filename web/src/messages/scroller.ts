@@ -17,7 +17,7 @@ interface ScrollAnchor {
   sliver: boolean;
 }
 
-const growing = '.bubble.growing';
+const growing = '.bubble.streaming-answer';
 
 export class Scroller {
   box!: HTMLElement;

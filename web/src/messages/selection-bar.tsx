@@ -42,7 +42,7 @@ export function SelectionBar({ dialog: d, messages }: { dialog: Dialog; messages
       <button class="icon" aria-label={t.cancel} onClick={clearSelection}>
         <Icon name="x" />
       </button>
-      <b class="grow text cut" role="status">
+      <b class="grow text truncate" role="status">
         {t.chosen(messages.length)}
       </b>
       {!d.info?.protected && (

@@ -51,7 +51,7 @@ export function Encounters() {
       )}
       {met.on && !met.people?.length && <p class="note small soft">{strings.metNobody}</p>}
       {Boolean(met.people?.length) && (
-        <ul class="folk met" aria-label={strings.met}>
+        <ul class="nearby-list encounters" aria-label={strings.met}>
           {met.people!.map((p) => (
             <Row key={p.user_id} met={p} />
           ))}
@@ -74,11 +74,11 @@ function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson 
   const act = () => void (both ? openDirect(user_id) : waved || call('Encounters.Wave', { user_id }).catch(show));
   return (
     <li>
-      <button class="one" aria-haspopup="dialog" onClick={() => void openPerson(user_id)}>
+      <button class="nearby-row" aria-haspopup="dialog" onClick={() => void openPerson(user_id)}>
         <PersonAvatar id={user_id} size={44} />
         <span class="grow">
-          <span class="who">
-            <b class="cut" dir="auto">
+          <span class="headline">
+            <b class="truncate" dir="auto">
               {name}
             </b>
           </span>
@@ -116,7 +116,7 @@ function Consent() {
           </p>
         ))}
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" autofocus onClick={closeSheet}>
           {t.cancel}
         </button>

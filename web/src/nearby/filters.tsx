@@ -37,16 +37,21 @@ export function activeFilters() {
 }
 
 export const Filters = () => (
-  <p class="folk">
-    <button class="one" aria-haspopup="dialog" disabled={!filters.value} onClick={() => openSheet(FiltersEditor)}>
+  <p class="nearby-list">
+    <button
+      class="nearby-row"
+      aria-haspopup="dialog"
+      disabled={!filters.value}
+      onClick={() => openSheet(FiltersEditor)}
+    >
       <span class="sign">
         <Icon name="search" />
       </span>
       <span class="grow">
-        <span class="who">
-          <b class="cut">{strings.filters}</b>
+        <span class="headline">
+          <b class="truncate">{strings.filters}</b>
         </span>
-        <span class="small soft cut">{activeFilters() || strings.noFilters}</span>
+        <span class="small soft truncate">{activeFilters() || strings.noFilters}</span>
       </span>
     </button>
   </p>
@@ -109,10 +114,10 @@ function FiltersEditor() {
             <p class="small soft">{strings.genderFilterSays}</p>
           </div>
         )}
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {error.value}
         </p>
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button" onClick={() => void save({})}>
             {strings.clearFilters}
           </button>

@@ -165,10 +165,10 @@ function PlaceEditor({ conversation_id, place }: { conversation_id: number; plac
             }}
           />
         </ul>
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {wrong.value}
         </p>
-        <footer class="ends">
+        <footer class="form-actions">
           {place && (
             <button type="button" class="button" onClick={remove}>
               {strings.takeOff}

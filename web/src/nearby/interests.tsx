@@ -38,16 +38,21 @@ export function Interests() {
   if (!offersInterests()) return null;
   const { tags, paused } = interests.value ?? {};
   return (
-    <p class="folk">
-      <button class="one" aria-haspopup="dialog" disabled={!interests.value} onClick={() => openSheet(InterestsEditor)}>
+    <p class="nearby-list">
+      <button
+        class="nearby-row"
+        aria-haspopup="dialog"
+        disabled={!interests.value}
+        onClick={() => openSheet(InterestsEditor)}
+      >
         <span class="sign">
           <Icon name="star" />
         </span>
         <span class="grow">
-          <span class="who">
-            <b class="cut">{strings.yourInterests}</b>
+          <span class="headline">
+            <b class="truncate">{strings.yourInterests}</b>
           </span>
-          <span class="small soft cut" dir="auto">
+          <span class="small soft truncate" dir="auto">
             {paused ? strings.matchingOff : (tags?.join(', ') ?? strings.noInterests)}
           </span>
         </span>
@@ -104,7 +109,7 @@ function InterestsEditor() {
                   removed.value = [...removed.value, one];
                 }}
               >
-                <span class="cut" dir="auto">
+                <span class="truncate" dir="auto">
                   {one}
                 </span>
                 <Icon name="x" small />
@@ -124,13 +129,13 @@ function InterestsEditor() {
             }}
           />
         </label>
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {fit ? wrong.value : strings.interestsFit(maxTags, maxTagChars)}
         </p>
         <ul class="rows">
           <Switch name={strings.matching} hint={strings.matchingSays} on={!paused} set={match} />
         </ul>
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" disabled={!fit} aria-disabled={busy.value}>
             {agrees ? strings.agreeAndSave : t.save}
           </button>

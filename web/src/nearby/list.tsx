@@ -39,19 +39,19 @@ export function List() {
   if (!connected.value) return <p class="note small soft">{strings.listOffline}</p>;
   if (!found)
     return (
-      <ul class="folk">
+      <ul class="nearby-list">
         <Skeleton />
       </ul>
     );
   if ('code' in found)
     return (
-      <p class="note small wrong" role="alert">
+      <p class="note small error-text" role="alert">
         {found.retryable ? strings.listLater : found.message}
       </p>
     );
   if (!found.rings.length && !found.alike.length)
     return (
-      <div class="nothing">
+      <div class="empty-state">
         <Icon name="people" />
         <h2>{activeFilters() ? strings.noMatches : strings.nobody}</h2>
         <p class="small soft">{activeFilters() ? strings.noMatchesSays : strings.nobodySays}</p>
@@ -62,7 +62,7 @@ export function List() {
       {found.alike.length > 0 && (
         <section>
           <h2 class="head">{strings.alike}</h2>
-          <ul class="folk" aria-label={strings.alike}>
+          <ul class="nearby-list" aria-label={strings.alike}>
             {found.alike.map((p) => (
               <Row key={p.user_id} id={p.user_id!} why={p} />
             ))}
@@ -72,7 +72,7 @@ export function List() {
       {found.rings.map(([km, people]) => (
         <section key={km}>
           <h2 class="head">{strings.within(km)}</h2>
-          <ul class="folk" aria-label={strings.within(km)}>
+          <ul class="nearby-list" aria-label={strings.within(km)}>
             {people.map((id) => (
               <Row key={id} id={id} />
             ))}
@@ -99,23 +99,23 @@ function Row({ id, why }: { id: string; why?: NearbyPerson }) {
   const p = person(id);
   return (
     <li>
-      <button class="one" aria-haspopup="dialog" onClick={() => void openPerson(id)}>
+      <button class="nearby-row" aria-haspopup="dialog" onClick={() => void openPerson(id)}>
         <PersonAvatar id={id} size={44} />
         <span class="grow">
-          <span class="who">
-            <b class="cut" dir="auto">
+          <span class="headline">
+            <b class="truncate" dir="auto">
               {nameOf(p)}
             </b>
             <UserBadge of={p} />
           </span>
           {why ? (
             <>
-              <span class="small soft cut">{strings.within(why.within_km!)}</span>
-              <span class="small why">{strings.bothLike(why.shared!)}</span>
+              <span class="small soft truncate">{strings.within(why.within_km!)}</span>
+              <span class="small explanation">{strings.bothLike(why.shared!)}</span>
             </>
           ) : (
             p.bio && (
-              <span class="small soft cut" dir="auto">
+              <span class="small soft truncate" dir="auto">
                 {p.bio}
               </span>
             )

@@ -56,8 +56,8 @@ export function AreaMap({ area, around, wide }: { area?: string; around?: Nearby
   }
   if (!area)
     return (
-      <div class="ground">
-        <div class="nothing">
+      <div class="map-frame">
+        <div class="empty-state">
           <Icon name="nearby" />
           <h2>{wide ? strings.noPlacesDrawn : strings.noArea}</h2>
           <p class="small soft">{wide ? strings.noPlacesDrawnSays : strings.noAreaSays}</p>
@@ -65,7 +65,7 @@ export function AreaMap({ area, around, wide }: { area?: string; around?: Nearby
       </div>
     );
   if (!grid.value)
-    return <div class="ground">{grid.value === null && <p class="nothing small soft">{t.notLoaded}</p>}</div>;
+    return <div class="map-frame">{grid.value === null && <p class="empty-state small soft">{t.notLoaded}</p>}</div>;
   const [outline, center] = [grid.value.outlineOf(area), grid.value.centerOf(area)];
   return (
     <MapView
@@ -97,10 +97,10 @@ function Pins({ places, view }: { places: readonly Spot[]; view: Viewport }) {
             <span class="sr">{p.name}</span>
           ) : (
             <span class="name">
-              <span class="cut" dir="auto">
+              <span class="truncate" dir="auto">
                 {p.name}
               </span>{' '}
-              <span class="cut tiny soft">{spotSubtitle(p)}</span>
+              <span class="truncate tiny soft">{spotSubtitle(p)}</span>
             </span>
           )}
         </a>

@@ -67,7 +67,7 @@ export function Nearby() {
         {places && (
           <div class="scroll">
             <Places around={around} shown={Boolean(area)} />
-            <p class="note small wrong" role="alert">
+            <p class="note small error-text" role="alert">
               {locationErrorMessage()}
             </p>
             <PlaceList around={around} shown={Boolean(area)} />
@@ -77,7 +77,7 @@ export function Nearby() {
         {state && !places && (
           <div class="scroll">
             <VisibilityControls state={state} shown={Boolean(area)} now={now} />
-            <p class="note small wrong" role="alert">
+            <p class="note small error-text" role="alert">
               {locationErrorMessage()}
             </p>
             <PrivatePlaces />

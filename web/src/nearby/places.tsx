@@ -147,7 +147,7 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: N
   if (!point && !shown) return <p class="note small soft">{strings.placesAre}</p>;
   if (!found)
     return connected.value ? (
-      <ul class="folk">
+      <ul class="nearby-list">
         <Skeleton />
       </ul>
     ) : (
@@ -155,13 +155,13 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: N
     );
   if ('code' in found)
     return (
-      <p class="note small wrong" role="alert">
+      <p class="note small error-text" role="alert">
         {found.retryable ? strings.placesLater : found.message}
       </p>
     );
   if (!found.places.length && !found.more && !found.partial)
     return (
-      <div class="nothing">
+      <div class="empty-state">
         <Icon name="pin" />
         <h2>{strings.noPlaces}</h2>
         <p class="small soft">{strings.placesAre}</p>
@@ -169,18 +169,18 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: N
     );
   return (
     <>
-      <ul class="folk" aria-label={strings.places}>
+      <ul class="nearby-list" aria-label={strings.places}>
         {found.places.map((p) => (
           <li key={keyOf(p)}>
-            <a class="one" href={toSpot(p)}>
+            <a class="nearby-row" href={toSpot(p)}>
               <SpotAvatar of={p} size={44} />
               <span class="grow">
-                <span class="who">
-                  <b class="cut" dir="auto">
+                <span class="headline">
+                  <b class="truncate" dir="auto">
                     {p.name}
                   </b>
                 </span>
-                <span class="small soft cut">
+                <span class="small soft truncate">
                   {[howFar(found.from, p), spotSubtitle(p), p.until && strings.until(formatFutureTime(p.until))]
                     .filter(Boolean)
                     .join(' · ')}

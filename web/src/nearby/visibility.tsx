@@ -101,7 +101,7 @@ function Consent({ minutes }: { minutes: number }) {
           </p>
         ))}
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" autofocus onClick={closeSheet}>
           {t.cancel}
         </button>

@@ -32,10 +32,10 @@ export const Field = ({ label, value = '', set, optional, type, autocomplete }: 
 /** Footer shows a form's error above its buttons. */
 export const Footer = ({ error, children }: { error?: string; children: ComponentChildren }) => (
   <>
-    <p class="small wrong" role="alert">
+    <p class="small error-text" role="alert">
       {error}
     </p>
-    <footer class="ends">{children}</footer>
+    <footer class="form-actions">{children}</footer>
   </>
 );
 

@@ -11,7 +11,7 @@ export function OrderStatus({ order, restart }: { order: Order; restart: () => v
   return (
     <>
       <div
-        class={`nothing scroll payment-status checkout-step ${order.failure ? 'bad' : ''}`}
+        class={`empty-state scroll payment-status checkout-step ${order.failure ? 'bad' : ''}`}
         role="status"
         tabIndex={-1}
       >
@@ -23,7 +23,7 @@ export function OrderStatus({ order, restart }: { order: Order; restart: () => v
           </p>
         ))}
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         {(order.failure || order.url) && (
           <button class="button" onClick={restart}>
             {order.failure ? strings.tryAgain : strings.back}

@@ -30,7 +30,7 @@ export function Activity({ matches }: { matches: (user: string) => boolean }) {
   const shown = notices.filter((n) => matches(n.user_id!));
   if (!shown.length)
     return (
-      <div class="nothing grow">
+      <div class="empty-state grow">
         <Icon name="bell" />
         <h2>{notices.length ? t.nothingFound : strings.noActivity}</h2>
         <p class="small soft">{strings.noActivityHint}</p>
@@ -55,15 +55,15 @@ function Notice({ notice: { kind, user_id = '', at }, unread }: { notice: Person
     <li>
       <a href={toPerson(user_id)} onClick={open} data-item tabIndex={-1}>
         <PersonAvatar id={user_id} />
-        <span class="two">
+        <span class="two-line">
           <span>
-            <b class="name cut" dir="auto">
+            <b class="name truncate" dir="auto">
               {nameOf(person(user_id))}
             </b>
             <time>{formatShortTime(at!)}</time>
           </span>
           <span>
-            <span class="say cut">{strings.notices[kind as keyof typeof strings.notices]}</span>
+            <span class="subtitle truncate">{strings.notices[kind as keyof typeof strings.notices]}</span>
             {unread && <span class="badge dot" role="img" aria-label={t.unreadWord} />}
           </span>
         </span>

@@ -70,7 +70,7 @@ export function AddressBook() {
   const busy = sent.value !== undefined && Boolean(book);
   return (
     <Sheet title={strings.addressBook}>
-      <div class="scroll pad book">
+      <div class="scroll pad address-book">
         <p class="small soft">{strings.book.means}</p>
         <p class="choose">
           <label class="button">
@@ -93,7 +93,7 @@ export function AddressBook() {
         {!book && sent.value === undefined && <p class="small soft">{strings.book.fileSays}</p>}
         {book && <UploadPreview book={book} cut={cards.value!.length === maxCards} prefix={prefix} />}
         {wrong.value && (
-          <p class="small wrong" role="alert">
+          <p class="small error-text" role="alert">
             {wrong.value}
           </p>
         )}
@@ -108,7 +108,7 @@ export function AddressBook() {
         {consent?.given && !book && <Matches />}
       </div>
       {book && (
-        <footer class="ends">
+        <footer class="form-actions">
           <button
             class="button main"
             disabled={busy || !connected.value || !book.contacts.length}
@@ -171,7 +171,7 @@ function Matches() {
             <li key={id}>
               <a href={toPerson(id)} onClick={closeSheet}>
                 <PersonAvatar id={id} size={36} />
-                <b class="grow cut" dir="auto">
+                <b class="grow truncate" dir="auto">
                   {nameOf(person(id))}
                 </b>
               </a>

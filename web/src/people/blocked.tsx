@@ -36,7 +36,7 @@ export const BlockedUsers = () => (
             )
           }
         >
-          <i class="face add">
+          <i class="avatar add">
             <Icon name="plus" />
           </i>
           {strings.blockSomebody}
@@ -45,7 +45,7 @@ export const BlockedUsers = () => (
       {blocked.value.map((b) => (
         <li key={b.user_id}>
           <PersonAvatar id={b.user_id!} size={36} />
-          <span class="grow cut">
+          <span class="grow truncate">
             <b dir="auto">{nameOf(person(b.user_id!))}</b>
             <br />
             <span class="small soft">{strings.since(formatShortTime(b.at!))}</span>

@@ -40,7 +40,7 @@ export const contactNameSheet = (id: string) => () => {
         <p class="small soft">{strings.onlyYouSee(ownName(p))}</p>
         {field(t.firstName, first, true)}
         {field(t.lastName, last)}
-        <footer class="ends">
+        <footer class="form-actions">
           {p.contact_name && (
             <button
               type="button"

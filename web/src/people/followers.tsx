@@ -23,7 +23,7 @@ type ListKind = 'Followers' | 'Followed';
 export function FollowCounts({ person: { user_id, followers = 0, followed = 0 } }: { person: Person }) {
   if (!followers && !followed) return null;
   return (
-    <p class="both">
+    <p class="button-pair">
       {followers > 0 && (
         <button class="button little" onClick={() => openSheet(listing(user_id, 'Followers'))}>
           {t.followers(followers)}
@@ -93,7 +93,7 @@ const PersonRow = ({ id, children }: { id: string; children?: preact.ComponentCh
   <li>
     <button class="wide" data-item onClick={() => void openPerson(id)}>
       <PersonAvatar id={id} size={36} />
-      <b class="grow cut" dir="auto">
+      <b class="grow truncate" dir="auto">
         {nameOf(person(id))}
       </b>
     </button>

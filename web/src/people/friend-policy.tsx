@@ -81,7 +81,7 @@ export function FriendPolicySheet() {
         </ul>
         {asks &&
           Array.from({ length: Math.min(most, written.length + 1) }, (_, i) => (
-            <fieldset key={i} class="asked">
+            <fieldset key={i} class="friend-question">
               <Text
                 says={strings.question(i + 1)}
                 text={questions.value[i]?.question}
@@ -101,11 +101,11 @@ export function FriendPolicySheet() {
           ))}
         {answered && <p class="small soft">{strings.answersKept}</p>}
         {error.value && (
-          <p class="small wrong" role="alert">
+          <p class="small error-text" role="alert">
             {error.value}
           </p>
         )}
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" disabled={!whole || busy.value}>
             {t.save}
           </button>

@@ -69,7 +69,7 @@ export const friendRequestSheet = (id: string) => () => {
               : strings.askSays(name)}
         </p>
         {questions.map((q, i) => (
-          <label key={q} class="asked">
+          <label key={q} class="friend-question">
             <b dir="auto">{q}</b>
             <QuestionImage place={{ ref: rules.value!.images?.[i], user_id: id }} />
             <span class="field">
@@ -99,10 +99,10 @@ export const friendRequestSheet = (id: string) => () => {
             />
           </label>
         )}
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {refused.value}
         </p>
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>

@@ -74,7 +74,7 @@ function IncomingRequest({
           'main',
         );
   return (
-    <li class="wants">
+    <li class="friend-request">
       <Icon name="people" />
       <span class="grow">
         <b dir="auto">{strings.wantsFriend(name)}</b>
@@ -91,7 +91,7 @@ function IncomingRequest({
             ))}
           </dl>
         )}
-        <span class="both">
+        <span class="button-pair">
           <button class="button little main" onClick={agree}>
             {strings.accept}
           </button>

@@ -20,7 +20,7 @@ export function HiddenChats() {
             <li key={d.conversation_id}>
               <a href={toChat(d.conversation_id!)} onClick={closeSheet}>
                 <ChatAvatar dialog={d} size={36} />
-                <b class="grow cut" dir="auto">
+                <b class="grow truncate" dir="auto">
                   {titleOf(d)}
                 </b>
                 {Boolean(d.state?.unread) && (

@@ -81,7 +81,7 @@ export function InviteFriends() {
         </Rows>
       </div>
       {error.value && (
-        <p class="small wrong below" role="alert">
+        <p class="small error-text below" role="alert">
           {error.value}
         </p>
       )}

@@ -52,8 +52,8 @@ export function People() {
       {who ? (
         <PersonDetails key={who} id={who} />
       ) : (
-        <section class="talk empty">
-          <div class="nothing grow">
+        <section class="main-pane empty">
+          <div class="empty-state grow">
             <Icon name="people" />
             <h2>{strings.choosePerson}</h2>
           </div>
@@ -138,7 +138,7 @@ function List({ who }: { who: string }) {
           <Icon name="plus" />
         </button>
       </header>
-      <div class="find">
+      <div class="search-box">
         <label class="field">
           <Icon name="search" small />
           <input
@@ -216,7 +216,7 @@ function List({ who }: { who: string }) {
       ) : kind.value === 'activity' ? (
         <Activity matches={(id) => hasAll(nameOf(person(id)), words)} />
       ) : (
-        <div class="nothing grow">
+        <div class="empty-state grow">
           <Icon name="people" />
           <h2>{words.length ? t.nothingFound : strings.nobodyOf[kind.value]}</h2>
           <button class="button main" onClick={find}>
@@ -234,9 +234,9 @@ function List({ who }: { who: string }) {
 const Row = ({ person: p, here, says }: { person: Person; here: boolean; says?: string }) => (
   <a href={toPerson(p.user_id)} aria-current={here ? 'true' : undefined} data-item tabIndex={-1}>
     <PersonAvatar id={p.user_id} presence />
-    <span class="two">
+    <span class="two-line">
       <span>
-        <b class="name cut" dir="auto">
+        <b class="name truncate" dir="auto">
           {nameOf(p)}
         </b>
         <UserBadge of={p} />
@@ -252,7 +252,7 @@ const Row = ({ person: p, here, says }: { person: Person; here: boolean; says?: 
         )}
       </span>
       <span>
-        <span class="say cut" dir="auto">
+        <span class="subtitle truncate" dir="auto">
           {says ? says : p.blocked ? strings.isBlocked : presenceLabel(p) || (p.username && `@${p.username}`)}
         </span>
       </span>
@@ -270,18 +270,18 @@ function PersonDetails({ id }: { id: string }) {
   const direct = directWith(id);
   usePresence([id], direct?.conversation_id ?? commonGroups(id)[0]?.conversation_id);
   return (
-    <section class="talk" aria-label={nameOf(p)}>
+    <section class="main-pane" aria-label={nameOf(p)}>
       <header class="bar">
         <a class="icon up" ref={back} href="#/people" aria-label={t.back}>
           <Icon name="back" />
         </a>
-        <h1 class="who cut grow" dir="auto">
+        <h1 class="headline truncate grow" dir="auto">
           {nameOf(p)}
         </h1>
       </header>
       <div class="scroll">
         <div class="page about">
-          <aside class="seen">
+          <aside class="preview-pane">
             <div class="card">
               <ProfileHeader person={p}>
                 {own && (

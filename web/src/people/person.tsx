@@ -46,7 +46,7 @@ export function Person({ id }: { id: string }) {
           )}
         </ProfileHeader>
         {id !== me.value && !p.gone && (
-          <ul class="rows ways">
+          <ul class="rows person-actions">
             <PersonActions id={id} />
           </ul>
         )}
@@ -75,7 +75,7 @@ export function ProfileHeader({ person: p, children }: { person: Known; children
       )}
       {p.username && <p class="small soft">@{p.username}</p>}
       {mark && (
-        <p class="small says-mark">
+        <p class="small badge-description">
           <UserBadge of={p} />
           {strings.marks[mark]}
         </p>

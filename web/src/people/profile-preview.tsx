@@ -67,7 +67,7 @@ export function ProfilePreview() {
           as.value = looker;
         }}
       >
-        <span class="cut" dir="auto">
+        <span class="truncate" dir="auto">
           {name}
         </span>
       </button>
@@ -87,7 +87,7 @@ export function ProfilePreview() {
       }),
     );
   return (
-    <aside class="seen" aria-label={strings.howYouLook}>
+    <aside class="preview-pane" aria-label={strings.howYouLook}>
       <h2>{strings.howYouLook}</h2>
       <div class="tabs" role="group" aria-label={strings.howYouLook}>
         {tab('EVERYBODY', strings.stranger)}

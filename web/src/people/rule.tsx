@@ -77,7 +77,7 @@ export const ruleSheet = (act: RuleAction) => () => {
         {now !== 'EVERYBODY' && part(true)}
         {now !== 'NOBODY' && part(false)}
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button main" onClick={closeSheet}>
           {strings.done}
         </button>
@@ -100,7 +100,7 @@ const Exceptions = ({ title, people, add, drop }: ExceptionsProps) => (
       {people?.map((id) => (
         <li key={id}>
           <button class="chip on" aria-label={t.without(nameOf(person(id)))} onClick={() => drop(id)}>
-            <span class="cut" dir="auto">
+            <span class="truncate" dir="auto">
               {nameOf(person(id))}
             </span>
             <Icon name="x" small />

@@ -73,10 +73,10 @@ const tagging = (id: string) => () => {
             }}
           />
         </label>
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {!fit && strings.tagsFit(maxTags, maxTagChars)}
         </p>
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button main" disabled={!fit}>
             {t.save}
           </button>
@@ -98,7 +98,7 @@ export const TagChips = ({ on, turn }: { on: (tag: string) => boolean; turn: (ta
           aria-pressed={on(one)}
           onClick={() => turn(one)}
         >
-          <span class="cut" dir="auto">
+          <span class="truncate" dir="auto">
             {one}
           </span>
         </button>

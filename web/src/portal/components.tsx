@@ -32,7 +32,7 @@ export function PageHeader({ title, intro, children }: { title: string; intro?: 
 /** Warning renders nothing without `text`. */
 export const Warning = ({ text, children }: { text?: string } & Parent) =>
   text ? (
-    <p class="strip" role="status">
+    <p class="banner" role="status">
       <Icon name="warn" />
       <span class="grow">{text}</span>
       {children}
@@ -40,7 +40,7 @@ export const Warning = ({ text, children }: { text?: string } & Parent) =>
   ) : null;
 
 export const Empty = ({ icon, text, children }: { icon: IconName; text: string } & Parent) => (
-  <div class="card nothing portal-empty">
+  <div class="card empty-state portal-empty">
     <Icon name={icon} />
     <p class="soft">{text}</p>
     {children}
@@ -155,7 +155,7 @@ export function Form({ button, destructive, submit, children }: FormProps) {
     <form class="portal-form" onSubmit={send}>
       {children}
       {error.value && (
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {error.value}
         </p>
       )}

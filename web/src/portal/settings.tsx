@@ -56,7 +56,9 @@ export function AppSettings({ app: { app = '' } }: AppPageProps) {
             <li key={setting.key}>
               <button class="wide portal-setting" onClick={() => showSettingForm(app, setting)}>
                 <code class="grow">{setting.key}</code>
-                <span class={setting.value ? 'cut' : 'cut small faint'}>{setting.value ?? setting.default_value}</span>
+                <span class={setting.value ? 'truncate' : 'truncate small faint'}>
+                  {setting.value ?? setting.default_value}
+                </span>
                 <Icon name="next" small />
               </button>
             </li>

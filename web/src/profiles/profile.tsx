@@ -114,7 +114,7 @@ function Field({ says, value = '', hint, complete = 'off', among, save }: FieldP
     if (text.value?.trim() === next) text.value = undefined;
   };
   return (
-    <li class="written">
+    <li class="input-row">
       <label>
         <b>{says}</b>
         <input
@@ -141,7 +141,7 @@ function Field({ says, value = '', hint, complete = 'off', among, save }: FieldP
         </datalist>
       )}
       {refused.value && (
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {refused.value}
         </p>
       )}

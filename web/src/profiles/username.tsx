@@ -71,7 +71,7 @@ export function Username() {
   return (
     <form onSubmit={claim}>
       <ul class="card rows">
-        <li class="written">
+        <li class="input-row">
           <label>
             <b>@</b>
             <input
@@ -105,27 +105,27 @@ function AvailabilityHint({ standing: s }: { standing?: Availability }) {
   switch (s?.is) {
     case 'free':
       return (
-        <span class="fine">
+        <span class="success-text">
           <Icon name="check" small />
           {t.nameFree}
         </span>
       );
     case 'taken':
       return (
-        <span class="wrong">
+        <span class="error-text">
           <Icon name="x" small />
           {t.nameTaken}
         </span>
       );
     case 'mine':
       return (
-        <span class="fine">
+        <span class="success-text">
           <Icon name="check" small />
           {t.nameMine}
         </span>
       );
     case 'wrong':
-      return <span class="wrong">{s.why}</span>;
+      return <span class="error-text">{s.why}</span>;
     case 'unknown':
       return <span class="soft">{t.nameUnknown}</span>;
     default:

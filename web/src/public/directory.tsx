@@ -26,14 +26,14 @@ function Directory() {
   const typed = useSignal('');
   const { chats, cursor, error, loading, more } = usePublicChats(typed.value.trim());
   return (
-    <section class="talk" aria-label={strings.title}>
+    <section class="main-pane" aria-label={strings.title}>
       <header class="bar">
         <a class="icon up" href="#/" aria-label={t.backToChats}>
           <Icon name="back" />
         </a>
-        <h1 class="who cut grow">{strings.title}</h1>
+        <h1 class="headline truncate grow">{strings.title}</h1>
       </header>
-      <div class="find" style={{ paddingTop: '12px' }}>
+      <div class="search-box" style={{ paddingTop: '12px' }}>
         <label class="field">
           <Icon name="search" small />
           <input
@@ -54,7 +54,7 @@ function Directory() {
             <PublicChatRow key={chat.conversation_id} chat={chat} described />
           ))}
         </ul>
-        <p class="pad small wrong" role="alert">
+        <p class="pad small error-text" role="alert">
           {error}
         </p>
         {cursor && (
@@ -65,7 +65,7 @@ function Directory() {
           </p>
         )}
         {!loading && !error && !cursor && !chats.length && (
-          <div class="nothing pad">
+          <div class="empty-state pad">
             <Icon name="search" />
             <h2>{typed.value ? t.nothingFound : strings.none}</h2>
             {!typed.value && <p class="small soft">{strings.noneHint}</p>}
@@ -96,9 +96,9 @@ function UsernameRedirect({ username, start }: Props) {
   }, [connected.value]);
   if (bot.value) return <Lazy load={loadBotStart} what="BotDeepLink" props={{ id: bot.value, parameter: start! }} />;
   return (
-    <section class="talk empty">
+    <section class="main-pane empty">
       {error.value && (
-        <div class="nothing grow pad">
+        <div class="empty-state grow pad">
           <Icon name="search" />
           <h1>{error.value}</h1>
           <a class="button" href="#/">

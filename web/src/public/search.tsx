@@ -79,15 +79,15 @@ export function PublicChatRow({ chat, described }: { chat: DiscoveryItem; descri
   const size = (chat.kind === 'CHANNEL' ? t.subscribers : t.members)(chat.members ?? 0);
   return (
     <li>
-      <a class="named" href={toChat(chat.conversation_id!)} data-item tabIndex={-1} onClick={closeSheet}>
+      <a class="name-row" href={toChat(chat.conversation_id!)} data-item tabIndex={-1} onClick={closeSheet}>
         <GroupAvatar group={chat} />
         <div class="grow">
-          <p class="cut" dir="auto">
+          <p class="truncate" dir="auto">
             <b>{chat.name}</b>
           </p>
-          <p class="small soft cut">{chat.username ? `@${chat.username} · ${size}` : size}</p>
+          <p class="small soft truncate">{chat.username ? `@${chat.username} · ${size}` : size}</p>
           {described && (
-            <p class="small cut" dir="auto">
+            <p class="small truncate" dir="auto">
               {chat.description}
             </p>
           )}

@@ -46,10 +46,10 @@ export function UsernameSheet({ group: { conversation_id = 0, username: current 
             }}
           />
         </label>
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {error.value}
         </p>
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={current ? makePrivate : closeSheet}>
             {current ? strings.makePrivate : t.cancel}
           </button>

@@ -23,7 +23,7 @@ export function NotificationOffer() {
       <p class="small soft">
         {needsInstallation ? strings.install : pushOffered.value ? strings.hereSays : strings.onlyWhileOpen}
       </p>
-      <p class="both">
+      <p class="button-pair">
         <button class="button little" onClick={dismiss}>
           {strings.notNow}
         </button>

@@ -82,7 +82,7 @@ function RequestSheet({ confirmed, attached }: { confirmed?: Draft; attached?: r
         <AttachmentField of={attachments} />
         <p class="small soft">{strings.replyHint}</p>
         {error}
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>

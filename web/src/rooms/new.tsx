@@ -51,11 +51,11 @@ export function NewRoom() {
             />
           </label>
           {refused.value && (
-            <p class="small wrong" role="alert">
+            <p class="small error-text" role="alert">
               {refused.value}
             </p>
           )}
-          <footer class="ends">
+          <footer class="form-actions">
             <button class="button main" disabled={busy.value || !connected.value || !name.value.trim()}>
               {strings.open}
             </button>
@@ -69,7 +69,7 @@ export function NewRoom() {
                 <li key={id}>
                   <a href={toChat(id, 'room')} onClick={closeSheet}>
                     <Avatar id={id} name={name} size={36} shape="group" />
-                    <b class="grow cut" dir="auto">
+                    <b class="grow truncate" dir="auto">
                       {name}
                     </b>
                     <span class="small soft">{strings.here(formatNumber(people))}</span>

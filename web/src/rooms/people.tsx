@@ -114,7 +114,7 @@ function People({ visit, method }: { visit: RoomSession; method: 'Rooms.People' 
         return (
           <li key={id}>
             <PersonAvatar id={id} size={36} />
-            <button class="grow cut name" dir="auto" onClick={() => void openPerson(id)}>
+            <button class="grow truncate name" dir="auto" onClick={() => void openPerson(id)}>
               {nameOf(person(id))}
             </button>
             {who.kind && who.kind !== 'KIND_UNSPECIFIED' && (
@@ -136,7 +136,7 @@ function People({ visit, method }: { visit: RoomSession; method: 'Rooms.People' 
               </button>
             )}
             {opened.value === id && (
-              <div class="acts">
+              <div class="actions">
                 {acts.map((a) => (
                   <button
                     key={a.name}
@@ -253,7 +253,7 @@ export function Settings({ visit }: { visit: RoomSession }) {
                   announcement.value = e.currentTarget.value;
                 }}
               />
-              <footer class="ends">
+              <footer class="form-actions">
                 <button class="button main" disabled={!changed}>
                   {t.save}
                 </button>

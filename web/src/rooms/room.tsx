@@ -29,8 +29,8 @@ export function Room({ conversation }: { conversation: number }) {
   const agreed = useSignal(hasInteracted);
   if (agreed.value) return <RoomView conversation={conversation} />;
   return (
-    <section class="talk empty">
-      <div class="nothing grow pad">
+    <section class="main-pane empty">
+      <div class="empty-state grow pad">
         <Icon name="chats" />
         <h1>{strings.linkLeads}</h1>
         <p class="small soft">{strings.linkLeadsSays}</p>
@@ -61,8 +61,8 @@ function RoomView({ conversation }: { conversation: number }) {
   useEffect(() => (out ? closeSheet() : enterRoom(visit)), [visit, out]);
   if (out) {
     return (
-      <section class="talk empty">
-        <div class="nothing grow pad" role="alert">
+      <section class="main-pane empty">
+        <div class="empty-state grow pad" role="alert">
           <Icon name="chats" />
           <h1>{strings.out[out.why]}</h1>
           {out.sentence && <p class="small soft sentence">{out.sentence}</p>}
@@ -85,8 +85,8 @@ function RoomView({ conversation }: { conversation: number }) {
   }
   if (!about?.room)
     return (
-      <section class="talk empty">
-        <div class="nothing grow">
+      <section class="main-pane empty">
+        <div class="empty-state grow">
           <p class="soft">{strings.entering}</p>
           <a class="button plain" href="#/">
             {t.backToChats}
@@ -96,17 +96,17 @@ function RoomView({ conversation }: { conversation: number }) {
     );
   const { name = '', announcement } = about.room;
   return (
-    <section class="talk rooms" aria-label={name}>
+    <section class="main-pane rooms" aria-label={name}>
       <header class="bar">
         <span class="title grow">
           <Avatar id={conversation} name={name} size={38} shape="group" />
           <span class="grow">
-            <h1 class="who">
-              <span class="cut" dir="auto">
+            <h1 class="headline">
+              <span class="truncate" dir="auto">
                 {name}
               </span>
             </h1>
-            <p class="small soft cut">
+            <p class="small soft truncate">
               {inside.value ? strings.here(formatNumber(about.people ?? 1)) : strings.entering}
             </p>
           </span>
@@ -131,12 +131,12 @@ function RoomView({ conversation }: { conversation: number }) {
           {strings.leave}
         </a>
       </header>
-      <p class="kept small soft">
+      <p class="chat-notice small soft">
         <Icon name="once" small />
         {strings.notKept}
       </p>
       {announcement && (
-        <p class="kept small told" dir="auto" tabIndex={0}>
+        <p class="chat-notice small announcement" dir="auto" tabIndex={0}>
           <Icon name="megaphone" small />
           {announcement}
         </p>
@@ -159,7 +159,7 @@ function RoleOffer({ visit: { conversation_id, about } }: { visit: RoomSession }
     document.getElementById('write')?.focus();
   };
   return (
-    <div class="kept small role-offer" role="status">
+    <div class="chat-notice small role-offer" role="status">
       <p>{strings.offers[role]}</p>
       <button class="button little" onClick={answer()}>
         {strings.decline}
@@ -208,26 +208,26 @@ function MessageLine({ line: { at, said }, visit }: { line: Line; visit: RoomSes
   const openMenu = (e: Event) =>
     messageMenu(e, visit, { user_id: id, kind: role === 'ADMIN' || role === 'OWNER' ? role : undefined }, content);
   return (
-    <div class={`turn${mine ? ' mine' : ''}`}>
+    <div class={`message-group${mine ? ' mine' : ''}`}>
       {!mine && id && (
-        <span class="whose">
+        <span class="author-avatar">
           <PersonAvatar id={id} size={34} />
         </span>
       )}
-      <div class="says">
+      <div class="message-stack">
         {/* biome-ignore lint/a11y/noStaticElementInteractions: the author button opens the same menu */}
         <div class="bubble" dir="auto" style={{ '--h': hue(id) }} onContextMenu={!mine && id ? openMenu : undefined}>
           {!mine &&
             (id ? (
               <button class="by" aria-haspopup="menu" onClick={openMenu}>
-                <span class="cut">{nameOf(person(id))}</span>
+                <span class="truncate">{nameOf(person(id))}</span>
                 {(role === 'ADMIN' || role === 'OWNER') && <span class="chip on">{strings.kinds[role]}</span>}
               </button>
             ) : (
               <b class="by">{t.system}</b>
             ))}
           {content?.text ? <MessageText said={content.text} /> : <i class="soft">{strings.custom}</i>}
-          <time class="at">{formatTime(at)}</time>
+          <time class="timestamp">{formatTime(at)}</time>
         </div>
       </div>
     </div>

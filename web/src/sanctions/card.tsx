@@ -92,7 +92,7 @@ export function ReasonSheet({ title, field, hint, action, takesAttachments, send
           <p class="small soft">{hint}</p>
           {error}
         </div>
-        <footer class="ends">
+        <footer class="form-actions">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>

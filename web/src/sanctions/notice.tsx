@@ -35,7 +35,7 @@ export function SanctionNotice() {
   );
   if (viewing || !(limited || unseen)) return null;
   return (
-    <p class="strip sanction-notice" role="status">
+    <p class="banner sanction-notice" role="status">
       <Icon name="warn" small />
       <span class="grow">{limited ? strings.limitedNotice : strings.contentNotice}</span>
       <a href={toSettings('status')}>{t.details}</a>

@@ -51,7 +51,7 @@ function Filter({ of, among }: { of: keyof Filters; among: [string | number, str
   const now = among.find(([value]) => value === filters.value[of]);
   return (
     <span class={now ? 'chip on' : 'chip'}>
-      <span class="cut" dir="auto" aria-hidden="true">
+      <span class="truncate" dir="auto" aria-hidden="true">
         {now?.[1] ?? name}
       </span>
       <Icon name="down" small />

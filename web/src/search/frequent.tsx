@@ -57,14 +57,14 @@ export function FrequentContacts() {
     document.getElementById('search')!.focus(); // The focused button was just removed.
   };
   return (
-    <div class="often">
+    <div class="frequent-chats">
       <h2 id="often">{strings.often}</h2>
       <ul aria-labelledby="often" {...rovingTabIndex}>
         {people.slice(0, most).map(({ conversation_id, peer = '' }) => (
           <li key={peer}>
             <a href={toChat(conversation_id!)} data-item tabIndex={-1}>
               <PersonAvatar id={peer} presence />
-              <span class="tiny cut" dir="auto">
+              <span class="tiny truncate" dir="auto">
                 {nameOf(person(peer)).split(' ')[0]}
               </span>
             </a>

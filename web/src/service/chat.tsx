@@ -18,7 +18,7 @@ export const ServiceFooter = ({ dialog }: { dialog: Dialog }) => (
 
 export const ServiceDetails = ({ dialog }: { dialog: Dialog }) => (
   <>
-    <aside class="seen">
+    <aside class="preview-pane">
       <div class="card">
         <GroupHeader dialog={dialog} says={strings.about} />
       </div>

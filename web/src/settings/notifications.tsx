@@ -83,7 +83,7 @@ function BrowserSwitches() {
         set={(to) => void turn(to)}
       />
       {trouble && (
-        <li class="obstacle small">
+        <li class="push-warning small">
           <Icon name="warn" small />
           <p role="status">{trouble}</p>
         </li>
@@ -186,7 +186,7 @@ function QuietHours({
 export function NotificationPreview() {
   const preview = push.value?.settings?.preview;
   return (
-    <aside class="seen" aria-label={strings.sample}>
+    <aside class="preview-pane" aria-label={strings.sample}>
       <h2>{strings.sample}</h2>
       <div class="locked">
         <div class="card">

@@ -105,13 +105,13 @@ export function Settings() {
             .map((p) => (
               <a
                 key={p}
-                class={p === 'keys' ? 'for-keys' : undefined}
+                class={p === 'keys' ? 'keyboard-only' : undefined}
                 href={toSettings(p)}
                 aria-current={p === name ? 'page' : undefined}
                 data-item
               >
                 <Icon name={pages[p].icon} />
-                <span class="grow cut">{t.settingsPages[p]}</span>
+                <span class="grow truncate">{t.settingsPages[p]}</span>
                 <span class="small faint">{pages[p].value?.()}</span>
                 {p === 'help' && unreadCases.value > 0 && (
                   <span class="badge">
@@ -149,7 +149,7 @@ function OwnProfileRow({ open }: { open: boolean }) {
     <a class="self" href={toSettings('profile')} aria-current={open ? 'page' : undefined}>
       <PersonAvatar id={me.value} size={52} />
       <span class="grow">
-        <b class="cut" dir="auto">
+        <b class="truncate" dir="auto">
           {nameOf(p)}
         </b>
         <span class="small soft">{p.username ? `@${p.username}` : t.settingsPages.profile}</span>
@@ -162,7 +162,7 @@ function OwnProfileRow({ open }: { open: boolean }) {
 /** OwnCard previews the user's profile as other users see it. */
 function OwnCard() {
   return (
-    <aside class="seen" aria-label={t.howYouLook}>
+    <aside class="preview-pane" aria-label={t.howYouLook}>
       <h2>{t.howYouLook}</h2>
       <div class="card">
         <ProfileHeader person={person(me.value)} />

@@ -77,7 +77,7 @@ function Ad(props: Props) {
         rel="sponsored noopener noreferrer"
         onClick={() => void record(props, 'CLICK').catch(ignoreError)}
       >
-        <span class="cut">{hostOf(ad.url!)}</span>
+        <span class="truncate">{hostOf(ad.url!)}</span>
       </a>
     </li>
   );
@@ -107,7 +107,7 @@ function WhyThisAd(props: Props) {
             {strings.removeAds}
           </a>
         )}
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button" onClick={() => hide('REPORT')}>
             {strings.report}
           </button>

@@ -50,7 +50,7 @@ export function ActionBar({
 }
 
 const KeyHint = ({ keys }: { keys: string }) => (
-  <span class="key-hint for-keys" aria-hidden="true">
+  <span class="key-hint keyboard-only" aria-hidden="true">
     {keys}
   </span>
 );
@@ -95,7 +95,7 @@ function ActionForm({ case: c, action, onClose, onResult }: FormProps & { action
         />
       )}
       <p class="small soft">{action.hint}</p>
-      <footer class="ends">
+      <footer class="form-actions">
         {error}
         <button type="button" class="button" onClick={onClose}>
           {t.cancel}

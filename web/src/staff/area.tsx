@@ -43,7 +43,7 @@ export function StaffArea({ page, tribe }: { page: string; tribe?: number }) {
         <header class="bar">
           {tribe ? <TribeTitle tribe={tribe} /> : <h1 class="grow">{t.staff}</h1>}
           {hasQueue && (
-            <button class="icon for-keys" aria-label={t.settingsPages.keys} onClick={showShortcuts}>
+            <button class="icon keyboard-only" aria-label={t.settingsPages.keys} onClick={showShortcuts}>
               <Icon name="keyboard" />
             </button>
           )}
@@ -73,7 +73,7 @@ export function StaffArea({ page, tribe }: { page: string; tribe?: number }) {
             {menu.map(([key, { icon, title }]) => (
               <a key={key} href={toStaff(key)} aria-current={key === page ? 'page' : undefined} data-item>
                 <Icon name={icon} />
-                <span class="cut">{title()}</span>
+                <span class="truncate">{title()}</span>
               </a>
             ))}
           </nav>
@@ -93,9 +93,9 @@ export function StaffArea({ page, tribe }: { page: string; tribe?: number }) {
       ) : section ? (
         <SectionPage key={page} {...section} />
       ) : (
-        <section class="talk empty">
+        <section class="main-pane empty">
           {hasQueue && (
-            <div class="nothing grow">
+            <div class="empty-state grow">
               <Icon name="staff" />
               <h2>{strings.selectCase}</h2>
               <p class="small soft">{strings.selectCaseHint}</p>
@@ -120,7 +120,7 @@ function TribeTitle({ tribe }: { tribe: number }) {
       </a>
       <div class="grow">
         <h1>{strings.reports}</h1>
-        <p class="small soft cut">{dialog(tribe)?.info?.name}</p>
+        <p class="small soft truncate">{dialog(tribe)?.info?.name}</p>
       </div>
     </>
   );

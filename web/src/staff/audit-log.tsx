@@ -86,7 +86,7 @@ function Item({ item, setFilter }: { item: ListAuditResponseItem; setFilter: Set
   const detail = entry.detail || label(staff.outcomes, entry.action!.split('.')[2]?.toUpperCase());
   const filterChip = (text: string) => (
     <button class="chip" onClick={() => setFilter(text)}>
-      <bdi class="cut">{text}</bdi>
+      <bdi class="truncate">{text}</bdi>
     </button>
   );
   return (

@@ -48,7 +48,7 @@ export function CaseView({ id, tribe, onChange, onFinish }: Props) {
       log.current?.scrollTo(0, log.current.scrollHeight);
   }, [c?.last_seq]);
   return (
-    <section class="talk case-view" aria-label={strings.case}>
+    <section class="main-pane case-view" aria-label={strings.case}>
       <header class="bar">
         <a class="icon up" href={toStaff('', tribe)} aria-label={t.back}>
           <Icon name="back" />
@@ -93,8 +93,10 @@ const Title = ({ case: c, tribe }: { case: Case; tribe?: number }) => (
       </button>
     )}
     <div class="grow">
-      <h1 class="who cut">{joinLabels(caseTitle(c), label(common.subjects, c.subject?.type))}</h1>
-      <p class="small soft cut">{joinLabels(c.about_erased ? t.deletedAccount : actorName(c.about), `#${c.id}`)}</p>
+      <h1 class="headline truncate">{joinLabels(caseTitle(c), label(common.subjects, c.subject?.type))}</h1>
+      <p class="small soft truncate">
+        {joinLabels(c.about_erased ? t.deletedAccount : actorName(c.about), `#${c.id}`)}
+      </p>
     </div>
     {tribe && c.about && (
       <button
@@ -167,7 +169,7 @@ function noticeText({ case: c, entries }: LoadedCase, tribe?: number) {
 const Notice = ({ text }: { text: string }) => (
   <div role="status">
     {text && (
-      <p class="strip">
+      <p class="banner">
         <Icon name="people" small />
         {text}
       </p>
@@ -176,7 +178,7 @@ const Notice = ({ text }: { text: string }) => (
 );
 
 const Unavailable = ({ error }: { error: KithError }) => (
-  <div class="nothing grow pad" role="status">
+  <div class="empty-state grow pad" role="status">
     <Icon name={error.reason === 'case_closed' ? 'verified' : 'warn'} />
     <p class="soft form-error">{error.reason === 'case_closed' ? strings.closed : errorText(error)}</p>
   </div>

@@ -76,7 +76,7 @@ export function Queue({ source, selected, handle }: Props) {
   if (list === null) return <NoAccess />;
   if (!cases.length && !cursor)
     return (
-      <div class="nothing grow pad">
+      <div class="empty-state grow pad">
         <Icon name="verified" />
         <h2>{strings.emptyQueue}</h2>
         <p class="small soft">{strings.emptyQueueHint}</p>
@@ -100,7 +100,7 @@ export function Queue({ source, selected, handle }: Props) {
 }
 
 export const NoAccess = () => (
-  <div class="nothing grow pad">
+  <div class="empty-state grow pad">
     <Icon name="lock" />
     <p class="soft">{strings.noAccess}</p>
   </div>
@@ -116,16 +116,16 @@ function rowStatus(c: QueuedCase, selected: boolean) {
 const Row = ({ case: c, href, selected }: { case: QueuedCase; href: string; selected: boolean }) => (
   <li>
     <a href={href} aria-current={selected ? 'true' : undefined} data-item tabIndex={-1}>
-      <span class="face group case-icon" data-severe={c.severe}>
+      <span class="avatar group case-icon" data-severe={c.severe}>
         <Icon name={kindIcon(c.kind)} />
       </span>
-      <span class="two">
+      <span class="two-line">
         <span>
-          <b class="name cut">{caseTitle(c)}</b>
+          <b class="name truncate">{caseTitle(c)}</b>
           <Deadline {...c} />
         </span>
         <span>
-          <span class="say cut">
+          <span class="subtitle truncate">
             {joinLabels(
               label(common.subjects, c.subject),
               Boolean(c.reporters) && strings.reporters(c.reporters!),

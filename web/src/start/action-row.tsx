@@ -14,7 +14,7 @@ interface Props {
 export const ActionRow = ({ icon, name, hint, act }: Props) => (
   <li>
     <button class="wide" onClick={act}>
-      <span class="face add">
+      <span class="avatar add">
         <Icon name={icon} small />
       </span>
       <RowLabel name={name} hint={hint} />

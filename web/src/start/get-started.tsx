@@ -28,7 +28,7 @@ export function GetStarted() {
         </ul>
       )}
       {!requests.value.length && !invitations.value.length && (
-        <div class="nothing">
+        <div class="empty-state">
           <Icon name="chats" />
           <h2>{t.noChats}</h2>
           <p class="small soft">{strings.getStarted}</p>

@@ -34,7 +34,7 @@ export function InviteScreen({ link }: { link: string }) {
     if (user_id && !opens_chat && user_id !== me.value) location.replace(toPerson(user_id));
   }, [user_id]);
   return (
-    <section class="talk empty">
+    <section class="main-pane empty">
       {invalid.value && <Notice title={strings.invalidLink} says={strings.invalidLinkSays} />}
       {user_id === me.value && <Notice title={strings.ownLink} says={strings.shareLinkHint} />}
       {opens_chat && user_id !== me.value && <Invitation link={link} inviter={user_id!} />}
@@ -70,12 +70,12 @@ function Invitation({ link, inviter }: { link: string; inviter: string }) {
   }, [listed]);
   const name = nameOf(person(inviter));
   return (
-    <div class="card outside">
+    <div class="card join-card">
       <div class="profile">
         <PersonAvatar id={inviter} size={88} />
         <h2 dir="auto">{name}</h2>
         <p class="small soft">{strings.invitesYou}</p>
-        <p class="both">
+        <p class="button-pair">
           <button class="button main" disabled={!connected.value} onClick={open}>
             {strings.startChat}
           </button>
@@ -89,7 +89,7 @@ function Invitation({ link, inviter }: { link: string; inviter: string }) {
 }
 
 const Notice = ({ title, says }: { title: string; says: string }) => (
-  <div class="nothing grow pad">
+  <div class="empty-state grow pad">
     <Icon name="link" />
     <h1>{title}</h1>
     <p class="small soft">{says}</p>

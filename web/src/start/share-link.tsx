@@ -58,7 +58,7 @@ export function ShareLink() {
         <p class="soft">{opensChat ? strings.linkOpensChat : strings.linkShowsProfile}</p>
         <p class="small link">{url}</p>
       </div>
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button little" onClick={resetLink}>
           {strings.resetLink}
         </button>

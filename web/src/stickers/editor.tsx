@@ -92,7 +92,7 @@ export function PackEditor({ pack, done }: { pack: StickerPack; done: (id: strin
         >
           <EmojiPicker choose={choose} />
         </div>
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button" onClick={cancel}>
             {t.cancel}
           </button>
@@ -175,7 +175,7 @@ export function PackEditor({ pack, done }: { pack: StickerPack; done: (id: strin
           ))}
         </ul>
       </form>
-      <footer class="ends">
+      <footer class="form-actions">
         <span class="small soft grow" role="status">
           {busy.value === 'saving' && !connected.value ? strings.savedWhenOnline : busy.value && strings[busy.value]}
         </span>

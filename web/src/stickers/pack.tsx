@@ -69,7 +69,7 @@ function PackSheet({ pack_id }: { pack_id: string }) {
               <Copy text={link} />
             </li>
           </ul>
-          <footer class="ends">
+          <footer class="form-actions">
             {pack.mine ? (
               <>
                 <button class="button bad" onClick={remove}>

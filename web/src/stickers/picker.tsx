@@ -57,7 +57,7 @@ function Picker({ choose, builtinOnly }: { choose: Choose; builtinOnly: boolean 
         {recent.length > 0 && (
           <section aria-label={t.usedLast}>
             <header>
-              <b class="grow cut">{t.usedLast}</b>
+              <b class="grow truncate">{t.usedLast}</b>
               <button type="button" onClick={() => void library.does('Stickers.ClearRecent', {})}>
                 {strings.clear}
               </button>
@@ -81,7 +81,7 @@ function PackSection({ summary, choose }: { summary: StickerPack; choose: Choose
   return (
     <section ref={box} id={`pack-${id}`} aria-label={titleOf(pack)}>
       <header>
-        <b class="grow cut" dir="auto">
+        <b class="grow truncate" dir="auto">
           {titleOf(pack)}
         </b>
         {!isBuiltin(pack) && (

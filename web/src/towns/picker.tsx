@@ -82,10 +82,10 @@ export function PlacePicker({ choose, first }: { choose: (place: NamedPoint) => 
         {found.map((place) => (
           <button type="button" key={formatPoint(place) + place.name} onClick={() => choose(place)}>
             <Icon name="place" small />
-            <span class="grow cut" dir="auto">
+            <span class="grow truncate" dir="auto">
               {place.name}
             </span>
-            {place.country && <span class="small soft cut">{countries.of(place.country)}</span>}
+            {place.country && <span class="small soft truncate">{countries.of(place.country)}</span>}
           </button>
         ))}
       </div>

@@ -85,7 +85,7 @@ function ConsentSheet({
     .sort((a, b) => a[1].localeCompare(b[1], language.value));
   return (
     <Sheet title={words.title}>
-      <div class="form scroll agreeing">
+      <div class="form scroll consent-form">
         <p>{words.says}</p>
         <div class="processor">
           <p>
@@ -106,7 +106,7 @@ function ConsentSheet({
           </ul>
         </div>
         <p class="small soft">{words.mind}</p>
-        <p class="small onward">
+        <p class="small processor-links">
           {who.privacy && (
             <a href={who.privacy} target="_blank" rel="noreferrer">
               {strings.privacy}
@@ -129,11 +129,11 @@ function ConsentSheet({
           </ul>
         )}
         {wrong.value && (
-          <p class="small wrong" role="alert">
+          <p class="small error-text" role="alert">
             {wrong.value}
           </p>
         )}
-        <footer class="ends">
+        <footer class="form-actions">
           <button class="button" onClick={closeSheet}>
             {given ? t.cancel : strings.no}
           </button>

@@ -116,7 +116,7 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
       {(result ?? failed.value) &&
         (to ? (
           <button
-            class="how"
+            class="translation-label"
             tabIndex={chosen ? 0 : -1}
             aria-haspopup="dialog"
             onClick={() => void toggle(`${conversation}/${seq}`, false, true)}
@@ -126,7 +126,7 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
           </button>
         ) : (
           result?.text && (
-            <span class="how">
+            <span class="translation-label">
               <Icon name="mic" small />
               {strings.heard}
             </span>
@@ -154,7 +154,7 @@ export function TranslationBanner({ conversation }: { conversation: number }) {
     stopped.value = '';
   }, [conversation, targetLanguage.value, connected.value]);
   return (
-    <p class="kept small translating">
+    <p class="chat-notice small translating">
       <Icon name={stopped.value ? 'warn' : 'globe'} small />
       <span class="refused soft" role="status">
         {stopped.value || strings.translating}

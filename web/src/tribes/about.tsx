@@ -12,15 +12,15 @@ export function TribeIntro({ tribe }: { tribe: GetTribeResponse }) {
   const { cover, description, tags, home, visibility = 'HIDDEN' } = tribe;
   const middle = useSignal(''); // Computing the area's center needs the large H3 library, so wait for a click.
   return (
-    <div class="card front">
+    <div class="card tribe-intro">
       {cover && <Cover tribe={tribe} />}
       <div>
-        {description && <p class="prosaic">{description}</p>}
+        {description && <p class="plain-text">{description}</p>}
         {tags && (
           <p class="topics">
             {tags.map((tag) => (
               <a key={tag} class="chip" href={discoveryEnabled.value ? toTribe('discover', tag) : undefined}>
-                <span class="cut" dir="auto">
+                <span class="truncate" dir="auto">
                   {tag}
                 </span>
               </a>
@@ -39,7 +39,7 @@ export function TribeIntro({ tribe }: { tribe: GetTribeResponse }) {
                 strings.homeAround(middle.value)
               ) : (
                 <button
-                  class="further"
+                  class="more-link"
                   onClick={() =>
                     void import('./home-area.ts').then((m) => {
                       middle.value = m.formatCenter(home);
@@ -65,15 +65,15 @@ export function TribeRules({ rules, most, further }: { rules: string; most?: num
     .filter(Boolean);
   return (
     <>
-      <ol class={most ? 'laws' : 'card laws'}>
+      <ol class={most ? 'tribe-rules' : 'card tribe-rules'}>
         {lines.slice(0, most).map((line, i) => (
           <li key={i}>
-            <span class={most ? 'prosaic three grow' : 'prosaic grow'}>{line}</span>
+            <span class={most ? 'plain-text line-clamp grow' : 'plain-text grow'}>{line}</span>
           </li>
         ))}
       </ol>
       {most && lines.length > most && (
-        <a class="further" href={further}>
+        <a class="more-link" href={further}>
           {strings.allRules}
         </a>
       )}

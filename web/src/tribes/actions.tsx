@@ -326,7 +326,7 @@ export const promptText = ({ title, says, field, first = '', most, action, optio
     return (
       <Sheet title={title}>
         <form class="form scroll" onSubmit={submit}>
-          {says && <p class="prosaic soft">{says}</p>}
+          {says && <p class="plain-text soft">{says}</p>}
           {most > 200 ? (
             <label class="field tall">
               <textarea rows={3} {...input} />
@@ -336,10 +336,10 @@ export const promptText = ({ title, says, field, first = '', most, action, optio
               <input {...input} />
             </label>
           )}
-          <p class="small wrong refused" role="alert">
+          <p class="small error-text refused" role="alert">
             {wrong.value}
           </p>
-          <footer class="ends">
+          <footer class="form-actions">
             <button class="button main" disabled={!optional && !text.value.trim()} aria-disabled={busy.value}>
               {action}
             </button>

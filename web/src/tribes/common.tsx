@@ -97,7 +97,7 @@ export function Cover({
  */
 export const AuthorAvatar = ({ id = '', size }: { id?: string; size: number }) => (
   <button
-    class="whose"
+    class="author-avatar"
     tabIndex={-1}
     aria-hidden="true"
     onClick={() => {
@@ -119,7 +119,7 @@ export const EmptyState = ({
   says?: string;
   children?: ComponentChildren;
 }) => (
-  <div class="nothing">
+  <div class="empty-state">
     <Icon name={icon} />
     <h2 dir="auto">{title}</h2>
     {says && <p class="small soft">{says}</p>}
@@ -153,7 +153,7 @@ export function LoadMore({
     watch.observe(end.current!);
     return () => watch.disconnect();
   }, [page]);
-  return <div class="edge-of" ref={end} />;
+  return <div class="scroll-sentinel" ref={end} />;
 }
 
 /**

@@ -142,7 +142,7 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
   return (
     <Sheet title={poll ? t.newPoll : strings.newPost}>
       <form
-        class="form fixed writing"
+        class="form fixed editing-form"
         onSubmit={submit}
         onPaste={taken}
         onDragOver={(e) => e.preventDefault()}
@@ -184,7 +184,7 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
             </>
           )}
           {wrong && (
-            <p class="small wrong" role="alert">
+            <p class="small error-text" role="alert">
               {wrong}
             </p>
           )}
@@ -195,7 +195,7 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
           readers={readers}
           set={(next) => set({ readers: next })}
         />
-        <footer class="ends">
+        <footer class="form-actions">
           {mayAdd &&
             tool('photo', rights.includes('SEND_VIDEOS') ? strings.addMedia : strings.addImages, () =>
               openFilePicker(media(rights), true, (files) => void addImages(draft, rights, files)),
@@ -360,7 +360,7 @@ function ReaderPicker({
             aria-label={t.without(nameOf(person(id)))}
             onClick={() => set(ids.filter((other) => other !== id))}
           >
-            <span class="cut" dir="auto">
+            <span class="truncate" dir="auto">
               {nameOf(person(id))}
             </span>
             <Icon name="x" small />
@@ -369,7 +369,7 @@ function ReaderPicker({
         {found.map((p) => (
           <button key={p.user_id} type="button" class="chip" onClick={() => add(p.user_id)}>
             <Icon name="plus" small />
-            <span class="cut" dir="auto">
+            <span class="truncate" dir="auto">
               {nameOf(p)}
             </span>
           </button>
@@ -402,11 +402,11 @@ export function edit(item: PostItem, renew: () => Promise<void>) {
     };
     return (
       <Sheet title={strings.editPost}>
-        <form class="form fixed writing" onSubmit={submit}>
+        <form class="form fixed editing-form" onSubmit={submit}>
           <div class="scroll">
             <Text conversation={conversation_id} draft={draft} submit={submit} />
           </div>
-          <footer class="ends">
+          <footer class="form-actions">
             <button class="button main" disabled={!ready} onContextMenu={unformattedMenu(submit)}>
               {t.save}
             </button>
@@ -443,7 +443,7 @@ export const changeReaders = (
           <p class="small soft">
             {strings.changeReadersSays} {comments ? strings.onlyFewer : ''}
           </p>
-          <footer class="ends">
+          <footer class="form-actions">
             <button class="button main" disabled={!isValidAudience(readers.value)}>
               {t.save}
             </button>

@@ -154,12 +154,12 @@ function Form({ old }: { old?: GetTribeResponse }) {
   const covered = cover.value ?? (cover.value === undefined && old?.cover);
   return (
     <Sheet title={old ? strings.editTribe : strings.found}>
-      <form class="form scroll founding" onSubmit={(e) => void submit(e)}>
+      <form class="form scroll create-form" onSubmit={(e) => void submit(e)}>
         <Cover
           tribe={{ ...old, ...(cover.value === null && { cover: undefined }) }}
           instead={useObjectUrl(cover.value ?? undefined)}
         >
-          <span class="acts">
+          <span class="actions">
             <button type="button" class="button little" onClick={choose}>
               <Icon name="photo" small />
               {covered ? strings.changeCover : strings.addCover}
@@ -223,8 +223,8 @@ function Form({ old }: { old?: GetTribeResponse }) {
             </ul>
           </>
         )}
-        <footer class="ends">
-          <p class="small wrong grow" role="alert">
+        <footer class="form-actions">
+          <p class="small error-text grow" role="alert">
             {wrong.value}
           </p>
           <button

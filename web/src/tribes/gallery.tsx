@@ -15,7 +15,7 @@ export function Gallery({ content, ...carrier }: AttachmentProps) {
         <Tile key={index} item={item} index={index} stop {...carrier} />
       ))}
       {sending && uploading(sending) && !sending.error && (
-        <div class="going">
+        <div class="uploading">
           <span class="pill num">{uploadProgress(sending).says}</span>
           <ProgressRing sending={sending} />
         </div>

@@ -27,13 +27,13 @@ import { strings } from './strings.ts';
 export function OwnList({ list }: { list: List }) {
   const Shown = { activity: Activity, events: Events, favourites: Favourites, seen: ViewHistory }[list];
   return (
-    <section class="talk opened" aria-label={strings.lists[list]}>
+    <section class="main-pane opened" aria-label={strings.lists[list]}>
       <header class="bar">
         <a class="icon up" href={toTribe('all')} aria-label={t.back}>
           <Icon name="back" />
         </a>
-        <h1 class="who">
-          <span class="cut">{strings.lists[list]}</span>
+        <h1 class="headline">
+          <span class="truncate">{strings.lists[list]}</span>
         </h1>
       </header>
       <div class="scroll">
@@ -80,7 +80,7 @@ function Activity() {
     <>
       <FailedItems all={stranded} />
       {unreadNotices() > 0 && (
-        <p class="acts at-end">
+        <p class="actions at-end">
           <button class="button little" onClick={() => void activity.does('Notices.MarkSeen', {}).catch(() => {})}>
             <Icon name="read" small />
             {strings.markAllRead}
@@ -151,12 +151,12 @@ function TribeNotice({
   return (
     <li>
       <a href={toTribe(conversation_id, ...part)} onClick={seen}>
-        <i class={why === 'DISSOLVED' ? 'face add warn' : 'face add'}>
+        <i class={why === 'DISSOLVED' ? 'avatar add warn' : 'avatar add'}>
           <Icon name={icon} />
         </i>
         <span class="grow">
-          <b class="cut">{title}</b>
-          <span class="small soft cut" dir="auto">
+          <b class="truncate">{title}</b>
+          <span class="small soft truncate" dir="auto">
             {dialog(conversation_id)?.info?.name ?? strings.formerTribe}
           </span>
         </span>
@@ -189,15 +189,15 @@ function PostRow({
         {item ? (
           <PersonAvatar id={item.by ?? ''} size={36} />
         ) : (
-          <i class="face add gone">
+          <i class="avatar add gone">
             <Icon name={item === null ? 'lock' : 'clock'} />
           </i>
         )}
         <span class="grow">
-          <b class="cut" dir="auto">
+          <b class="truncate" dir="auto">
             {title ?? whose ?? t.post}
           </b>
-          <span class="small soft cut" dir="auto">
+          <span class="small soft truncate" dir="auto">
             {item ? (
               <>
                 <Origin of={item} inline />
@@ -227,7 +227,7 @@ function Favourites() {
   return (
     <>
       {folders.length > 0 && (
-        <div class="tabs parts" role="group" aria-label={strings.folder}>
+        <div class="tabs section-tabs" role="group" aria-label={strings.folder}>
           {['', ...folders].map((f) => (
             <button
               key={f}
@@ -355,10 +355,10 @@ function VisitedTribe({
       <a href={toTribe(conversation_id)}>
         <TribeAvatar tribe={tribe ?? { conversation_id }} size={36} />
         <span class="grow">
-          <b class="cut" dir="auto">
+          <b class="truncate" dir="auto">
             {tribe?.name ?? strings.tribe}
           </b>
-          <span class="small soft cut">
+          <span class="small soft truncate">
             {tribe ? t.members(tribe.members ?? 0) : tribe === null ? strings.notHere : '…'}
           </span>
         </span>

@@ -166,7 +166,7 @@ function Chats({ tribe, renew }: Props) {
         {rights.includes('SEND') && (
           <li>
             <button class="wide" aria-haspopup="dialog" onClick={create}>
-              <i class="face add">
+              <i class="avatar add">
                 <Icon name="plus" />
               </i>
               {strings.newChat}
@@ -179,7 +179,7 @@ function Chats({ tribe, renew }: Props) {
             <li key={id}>
               <a href={toChat(id)}>
                 <GroupAvatar group={g} size={36} />
-                <span class="grow cut">
+                <span class="grow truncate">
                   <b dir="auto">{g.name}</b>
                   <br />
                   <span class="small soft">{t.members(g.members ?? 0)}</span>
@@ -228,10 +228,10 @@ function Records({ tribe: { conversation_id }, only: user_id }: Pick<Props, 'tri
             <li key={i}>
               <PersonAvatar id={r.user_id ?? ''} size={36} />
               <span class="grow">
-                <b class="cut" dir="auto">
+                <b class="truncate" dir="auto">
                   {authorOf({ by: r.user_id })}
                 </b>
-                <span class="small soft cut">
+                <span class="small soft truncate">
                   {strings.records[r.what ?? 'JOINED']}
                   {r.by && ` · ${authorOf(r)}`}
                 </span>
@@ -243,7 +243,7 @@ function Records({ tribe: { conversation_id }, only: user_id }: Pick<Props, 'tri
           ))}
         </ul>
       )}
-      <div class="edge-of" ref={end} />
+      <div class="scroll-sentinel" ref={end} />
     </>
   );
 }

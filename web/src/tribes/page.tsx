@@ -59,20 +59,20 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
     <>
       <PersonAvatar id={of} size={38} />
       <span class="grow">
-        <h1 class="who">
-          <span class="cut" dir="auto">
+        <h1 class="headline">
+          <span class="truncate" dir="auto">
             {name}
           </span>
           <UserBadge of={person(of)} />
         </h1>
-        <p class="small soft cut">
+        <p class="small soft truncate">
           {!d ? strings.publicPosts : of === me.value || person(of).followers ? memberCountLabel(d) : strings.posts}
         </p>
       </span>
     </>
   );
   return (
-    <section class="talk opened" aria-label={name}>
+    <section class="main-pane opened" aria-label={name}>
       <Layers conversation={conversation} seq={seq} rights={rights}>
         <header class="bar">
           <a class="icon up" href={up} aria-label={t.back}>

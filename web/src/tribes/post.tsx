@@ -101,7 +101,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
     void import('./actions.tsx').then((m) => m[which](at, back, item, rights, renew));
   };
   return (
-    <article class="card posted" ref={viewed} aria-label={strings.postBy(authorOf(item))} {...makeTabbable}>
+    <article class="card post-card" ref={viewed} aria-label={strings.postBy(authorOf(item))} {...makeTabbable}>
       {pinned && (
         <p class="where small">
           <Icon name="pin" small />
@@ -111,7 +111,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
       {away && item.tribe && (
         <p class="where small">
           <Icon name="tribes" small />
-          <a class="cut" dir="auto" href={toWall(item)}>
+          <a class="truncate" dir="auto" href={toWall(item)}>
             {item.tribe}
           </a>
         </p>
@@ -135,19 +135,19 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
           may={rights ? rights.includes('REACT') : Boolean(dialog(conversation_id))}
         />
         {!children && (
-          <a class="button hushed num" href={toPost(item)} aria-label={strings.comments(comments)}>
+          <a class="button subtle num" href={toPost(item)} aria-label={strings.comments(comments)}>
             <Icon name="chats" />
             {comments > 0 && formatNumber(comments)}
           </a>
         )}
-        <button class="button hushed" aria-haspopup="menu" onClick={menu('shareMenu')}>
+        <button class="button subtle" aria-haspopup="menu" onClick={menu('shareMenu')}>
           <Icon name="share" />
           {strings.share}
         </button>
         <span class="grow" />
         {item.views && <span class="small faint num seen-by">{t.views(item.views)}</span>}
         <button
-          class="button hushed"
+          class="button subtle"
           aria-label={strings.favourite}
           title={strings.favourite}
           aria-pressed={kept}
@@ -193,7 +193,7 @@ export const authorOf = ({ by = '' }: { by?: string }) => nameOf(person(by));
 export const AuthorName = ({ by }: { by?: string }) =>
   by ? (
     <>
-      <button class="cut" dir="auto" onClick={() => void openPerson(by)}>
+      <button class="truncate" dir="auto" onClick={() => void openPerson(by)}>
         <b>{authorOf({ by })}</b>
       </button>
       <UserBadge of={person(by)} />
@@ -222,7 +222,7 @@ function Author({ item, children }: { item: PostItem; children?: ComponentChildr
               {item.edited_at ? ` · ${t.edited}` : ''} ·{' '}
             </>
           ) : null}
-          <span class="keep-line">
+          <span class="nowrap">
             <Icon name={icons[kind]} />
             {item.on_web ? strings.onTheWeb : strings.visibleTo[kind]}
           </span>
@@ -262,13 +262,13 @@ export function Body({
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
   if (!inside && meetupOf({ content }))
     return (
-      <div class="to-gather">
+      <div class="meetup-slot">
         <Lazy load={meetup} what="Meetup" props={{ conversation, seq, whole, plain: text.text! }} />
       </div>
     );
   if (isAlbum(content))
     return (
-      <div class="to-collect">
+      <div class="album-slot">
         <Lazy load={() => import('../albums/album.tsx')} what="AlbumPost" props={{ item, whole }} />
       </div>
     );
@@ -278,12 +278,12 @@ export function Body({
     return <Lazy load={() => import('./shared-post.tsx')} what="SharedPost" props={content.shared_post} quiet />;
   if (!images.length && refOf(content))
     return (
-      <div class="bubble filed">
+      <div class="bubble with-file">
         <AttachmentFrame content={content} conversation={conversation} message={message} />
       </div>
     );
   const host = hostOf(link?.url ?? '');
-  if (!text.text && !images.length && !host) return <p class="soft prosaic">{previewText(message.body)}</p>;
+  if (!text.text && !images.length && !host) return <p class="soft plain-text">{previewText(message.body)}</p>;
   const { width = 3, height = 2 } = images[0]?.image ?? images[0]?.video ?? {};
   const ratio = images.length === 1 ? Math.max(1, Math.min(width / height, 2.4)) : (ratios[images.length] ?? 1);
   return (
@@ -324,7 +324,7 @@ export function Collapsible({ whole, children }: { whole?: boolean; children: Co
       </p>
       {long.value && !opened.value && (
         <button
-          class="further"
+          class="more-link"
           onClick={() => {
             opened.value = true;
           }}
@@ -367,7 +367,7 @@ export function Like({
   };
   return (
     <button
-      class="button hushed num"
+      class="button subtle num"
       aria-pressed={liked}
       aria-label={strings.like(likes)}
       disabled={!may && !liked}
@@ -384,26 +384,26 @@ function CommentSummary({ item }: { item: PostItem }) {
   const { latest = [], comments = 0 } = item;
   if (!latest.length) return null;
   return (
-    <div class="talking">
-      <ul class="remarks">
+    <div class="comment-section">
+      <ul class="comment-list">
         {latest.map((c) => (
-          <li key={c.seq} class="remark">
+          <li key={c.seq} class="comment">
             <AuthorAvatar id={c.by} size={30} />
             <div class="grow">
-              <p class="named">
-                <b class="cut" dir="auto">
+              <p class="name-row">
+                <b class="truncate" dir="auto">
                   {authorOf(c)}
                 </b>
                 <time class="tiny faint">{formatShortTime(c.at!)}</time>
               </p>
               <Origin of={c} />
-              <p class="text three">{previewText(c)}</p>
+              <p class="text line-clamp">{previewText(c)}</p>
             </div>
           </li>
         ))}
       </ul>
       {comments > latest.length && (
-        <a class="further" href={toPost(item)}>
+        <a class="more-link" href={toPost(item)}>
           {strings.moreComments(comments - latest.length)}
         </a>
       )}
@@ -416,7 +416,7 @@ export function UnsentPost({ sending, page }: { sending: OutboxItem<'Messages.Se
   const { conversation_id, content, readers } = sending.request;
   const item = { conversation_id, by: me.value, content, readers, page_of: page };
   return (
-    <article class="card posted waits" aria-label={t.sending}>
+    <article class="card post-card pending" aria-label={t.sending}>
       <Author item={item} />
       <Body item={item} sending={sending} />
       <SendStatus sending={sending} />
@@ -433,8 +433,8 @@ export const FailedItems = ({ all }: { all: readonly OutboxItem<'Messages.Send'>
     {all
       .filter((s) => s.error)
       .map((s) => (
-        <article key={s.id} class="card posted" aria-label={t.wasNotSent}>
-          <p class="prosaic">{textOf(s.request.content).text || previewText(s.request)}</p>
+        <article key={s.id} class="card post-card" aria-label={t.wasNotSent}>
+          <p class="plain-text">{textOf(s.request.content).text || previewText(s.request)}</p>
           <SendStatus sending={s} />
         </article>
       ))}
@@ -452,9 +452,9 @@ export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }
   } = sending;
   const { text } = textOf(content);
   return (
-    <footer class="acts fate">
+    <footer class="actions send-status">
       {error ? (
-        <p class="small wrong" role="alert">
+        <p class="small error-text" role="alert">
           {errorMessage(error.message)}
         </p>
       ) : (

@@ -19,7 +19,7 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
   const { url } = useFile(ref?.startsWith('kith-') ? { ref, conversation_id, seq } : undefined, 'small');
   if (!item)
     return item === null ? (
-      <p class="handed soft">
+      <p class="shared-preview soft">
         <Icon name="lock" />
         <span class="grow">
           <b>{strings.notForYou}</b>
@@ -37,15 +37,15 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
       />
     );
   return (
-    <a class="handed" href={toPost(item)} tabIndex={-1}>
+    <a class="shared-preview" href={toPost(item)} tabIndex={-1}>
       <span class="grow">
         <span class="author small">
           <PersonAvatar id={item.by ?? ''} size={20} />
-          <b class="cut" dir="auto">
+          <b class="truncate" dir="auto">
             {[authorOf(item), item.tribe].filter(Boolean).join(' · ')}
           </b>
         </span>
-        <span class="three" dir="auto">
+        <span class="line-clamp" dir="auto">
           <Origin of={item} inline />
           {previewText(item)}
         </span>

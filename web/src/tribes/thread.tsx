@@ -127,7 +127,7 @@ export function OpenPost({
         <a class="icon" ref={back} href={up || toList(where)} aria-label={up ? t.back : strings.backToPosts}>
           <Icon name="back" />
         </a>
-        <h1 class="who cut grow" dir="auto">
+        <h1 class="headline truncate grow" dir="auto">
           {item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}
         </h1>
       </header>
@@ -156,9 +156,9 @@ export function OpenPost({
             {item === null && <EmptyState icon="lock" title={strings.notForYou} says={strings.notForYouSays} />}
             {item === null && thread ? <FailedItems all={pending('Messages.Send', thread)} /> : null}
             {item === null && begun.value.text && !begun.value.edits && (
-              <article class="card posted" aria-label={t.wasNotSent}>
-                <p class="prosaic">{begun.value.text}</p>
-                <footer class="acts fate">
+              <article class="card post-card" aria-label={t.wasNotSent}>
+                <p class="plain-text">{begun.value.text}</p>
+                <footer class="actions send-status">
                   <p class="small faint">{t.wasNotSent}</p>
                   <button class="button little" onClick={() => void navigator.clipboard.writeText(begun.value.text)}>
                     {t.copy}
@@ -289,7 +289,7 @@ function Comments({
     </li>
   ));
   return (
-    <section class="talking" aria-label={strings.commentsTitle}>
+    <section class="comment-section" aria-label={strings.commentsTitle}>
       <header>
         <h2 class="grow">{talk.total ? strings.comments(talk.total) : strings.noComments}</h2>
         {talk.total > 1 && (
@@ -309,7 +309,7 @@ function Comments({
         )}
       </header>
       {told.value !== undefined && (
-        <p class="fresh" role="status">
+        <p class="new-items" role="status">
           <button class="button main" onClick={() => void newest()}>
             {fresh > 0 ? strings.newComments(fresh) : strings.renewComments}
           </button>
@@ -326,7 +326,7 @@ function Comments({
           {strings.earlierComments}
         </button>
       )}
-      <ul class="remarks">
+      <ul class="comment-list">
         {order.value === 'LATEST' && unsent}
         {list.items.map((c) => (
           <Branch key={c.seq} talk={talk} comment={c} renew={again} />
@@ -367,7 +367,7 @@ function Branch({
         <Replies talk={talk} parent={c} sending={sending} />
       ) : c.replies ? (
         <button
-          class="further"
+          class="more-link"
           onClick={() => {
             opened.value = true;
           }}
@@ -406,7 +406,7 @@ function Replies({
     <>
       {skips && (
         <button
-          class="further"
+          class="more-link"
           onClick={() => {
             all();
             void again();
@@ -415,7 +415,7 @@ function Replies({
           {strings.earlierReplies}
         </button>
       )}
-      <ul class="remarks">
+      <ul class="comment-list">
         {list?.items.map((c) => (
           <li key={c.seq}>
             <Comment talk={talk} comment={c} renew={again} under={parent} />
@@ -428,7 +428,7 @@ function Replies({
         ))}
       </ul>
       {list?.page.cursor && (
-        <button class="further" onClick={() => void more()}>
+        <button class="more-link" onClick={() => void more()}>
           {strings.furtherReplies}
         </button>
       )}
@@ -478,16 +478,16 @@ function Comment({
   };
   return (
     <article
-      class="remark"
+      class="comment"
       aria-label={strings.commentBy(authorOf(c))}
       {...(c.seq === talk.sought && { ref: reveal, tabIndex: -1, 'aria-current': true })}
     >
       <AuthorAvatar id={c.by} size={under ? 24 : 30} />
       <div class="grow">
-        <p class="named">
+        <p class="name-row">
           <AuthorName by={c.by} />
           {c.answers && c.answers !== under?.by && (
-            <span class="tiny faint cut to-whom" dir="auto">
+            <span class="tiny faint truncate to-whom" dir="auto">
               {strings.toWhom(authorOf({ by: c.answers }))}
             </span>
           )}
@@ -499,10 +499,10 @@ function Comment({
         <Origin of={c} />
         <Body item={{ ...placeOfPost(item), ...c, content: edit?.request.content ?? c.content }} inside={thread} />
         <Translation under={item.conversation_id!} thread={thread} item={c} />
-        <p class="acts">
+        <p class="actions">
           <Like conversation={thread} item={c} renew={renew} may={talk.rights?.includes('REACT') ?? false} small />
           {!talk.readOnly && (
-            <button class="button hushed" onClick={answer}>
+            <button class="button subtle" onClick={answer}>
               {t.reply}
             </button>
           )}
@@ -534,10 +534,10 @@ function UnsentComment({
     box.current!.scrollIntoView({ block: 'nearest' });
   }, []);
   return (
-    <div class="remark" ref={box}>
+    <div class="comment" ref={box}>
       <AuthorAvatar id={me.value} size={small ? 24 : 30} />
       <div class="grow">
-        <p class="named">
+        <p class="name-row">
           <AuthorName by={me.value} />
         </p>
         <Body item={{ ...placeOfPost(talk.item), content: sending.request.content }} sending={sending} whole />
@@ -589,7 +589,7 @@ function CommentComposer({
       {about && (
         <div class="about">
           <Icon name={edits ? 'write' : 'reply'} />
-          <span class="grow cut">
+          <span class="grow truncate">
             <b>{edits ? strings.editComment : t.replyTo(authorOf(about))}</b>
             <br />
             <span class="soft" dir="auto">

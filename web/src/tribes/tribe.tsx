@@ -78,7 +78,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
     if (tribe && !seq) recordVisit(conversation);
   }, [Boolean(tribe)]);
   useEffect(() => {
-    if (tribe && !seq) keepFocus('.clan h1');
+    if (tribe && !seq) keepFocus('.tribe-header h1');
   }, [Boolean(tribe), tribe?.role, tribe?.requested, seq]);
   useEffect(() => () => keepFocus(`.frame.tribes main [href="${toTribe(conversation)}"]`), []);
   if (!tribe) return <TribeUnavailable conversation={conversation} seq={seq} refused={tribe === null} />;
@@ -101,7 +101,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
           <RelatedLinks tribe={tribe} />
         </div>
       </section>
-      <section class="talk opened" aria-label={tribe.name}>
+      <section class="main-pane opened" aria-label={tribe.name}>
         <Layers conversation={conversation} seq={seq} rights={tribe.rights} up={up}>
           <div class="scroll" key={`${at} ${hashtag}`}>
             <div class="narrow">{top}</div>
@@ -110,7 +110,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
                 <StatusNotice tribe={tribe} />
                 {at ? (
                   <>
-                    <header class="heading said-above">
+                    <header class="heading section-heading">
                       <h2>{strings.parts[at]}</h2>
                     </header>
                     {at === 'albums' ? (
@@ -179,18 +179,18 @@ function TribeUnavailable({ conversation, seq, refused }: { conversation: number
     return (
       <>
         <div class="side" />
-        <div class="talk opened" />
+        <div class="main-pane opened" />
       </>
     );
   return (
     <>
       <Home />
       {refused && seq ? (
-        <section class="talk opened" aria-label={t.post}>
+        <section class="main-pane opened" aria-label={t.post}>
           <Layers conversation={conversation} seq={seq} />
         </section>
       ) : (
-        <section class="talk opened empty">
+        <section class="main-pane opened empty">
           <EmptyState
             icon="tribes"
             title={refused ? strings.notHere : t.offline}
@@ -241,7 +241,7 @@ const Tabs = ({ tribe, at }: { tribe: TribeInfo; at: Tab | 'albums' | '' }) => (
         aria-current={part === at ? 'page' : undefined}
       >
         <Icon name={icon} />
-        <span class="grow cut">{part ? strings.parts[part] : strings.posts}</span>
+        <span class="grow truncate">{part ? strings.parts[part] : strings.posts}</span>
         {waiting ? <span class="badge">{formatNumber(waiting)}</span> : null}
       </a>
     ))}
@@ -256,7 +256,7 @@ function Header({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<void>
     void manage().then((m) => m.tribeMenu(at, back, tribe));
   };
   return (
-    <header class="clan">
+    <header class="tribe-header">
       <a class="icon up" href={toTribe()} aria-label={strings.allTribes}>
         <Icon name="back" />
       </a>
@@ -267,7 +267,7 @@ function Header({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<void>
       <p class="small soft">
         {t.members(d?.info?.members ?? tribe.members ?? 0)} · {strings.joinedBy[join_rule]}
       </p>
-      <p class="acts">
+      <p class="actions">
         {role ? (
           <>
             {tribe.rights.includes('INVITE') && (
@@ -398,12 +398,12 @@ function RelatedLinks({ tribe }: { tribe: TribeInfo }) {
   const chats = tribe.groups.filter((g) => dialog(g.conversation_id!));
   const others = tribes.value.filter((d) => d.conversation_id !== tribe.conversation_id);
   return (
-    <nav class="menu around" aria-label={strings.elsewhere}>
+    <nav class="menu related-menu" aria-label={strings.elsewhere}>
       {chats.length > 0 && <h2>{strings.yourChats}</h2>}
       {chats.map((g) => (
         <a key={g.conversation_id} href={toChat(g.conversation_id!)}>
           <Icon name="chats" />
-          <span class="grow cut" dir="auto">
+          <span class="grow truncate" dir="auto">
             {g.name}
           </span>
           <Unread dialog={dialog(g.conversation_id!)} />
@@ -413,7 +413,7 @@ function RelatedLinks({ tribe }: { tribe: TribeInfo }) {
       {others.map((d) => (
         <a key={d.conversation_id} href={toTribe(d.conversation_id!)}>
           <TribeAvatar tribe={cardOf(d)} size={24} />
-          <span class="grow cut" dir="auto">
+          <span class="grow truncate" dir="auto">
             {d.info?.name}
           </span>
           <Unread dialog={d} />

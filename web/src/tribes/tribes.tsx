@@ -58,7 +58,7 @@ export function Tribes() {
       ) : first === 'recommended' && discoveryEnabled.value ? (
         <Lazy key={first} load={() => import('../feed/recommended.tsx')} what="Recommended" props={{}} />
       ) : first === 'all' ? (
-        <section class="talk empty">
+        <section class="main-pane empty">
           <Welcome />
         </section>
       ) : (
@@ -89,7 +89,7 @@ export function Home({ at }: { at?: string }) {
           {offeredStreams().map((to) => (
             <a key={to} href={toTribe(to)} aria-current={(at === '' ? 'feed' : at) === to ? 'page' : undefined}>
               <Icon name={streams[to]} />
-              <span class="grow cut">{strings.streams[to]}</span>
+              <span class="grow truncate">{strings.streams[to]}</span>
             </a>
           ))}
         </nav>
@@ -109,15 +109,15 @@ export function Home({ at }: { at?: string }) {
             </div>
           </>
         )}
-        <nav class="menu yours" aria-label={strings.yours}>
+        <nav class="menu personal-menu" aria-label={strings.yours}>
           <button onClick={() => void openOwnPage()}>
             <Icon name="megaphone" />
-            <span class="grow cut">{strings.yourPage}</span>
+            <span class="grow truncate">{strings.yourPage}</span>
           </button>
           {(Object.keys(lists) as List[]).map((list) => (
             <a key={list} href={toTribe(list)} aria-current={at === list ? 'page' : undefined}>
               <Icon name={lists[list]} />
-              <span class="grow cut">{strings.lists[list]}</span>
+              <span class="grow truncate">{strings.lists[list]}</span>
               {list === 'activity' && unread > 0 && (
                 <span class="badge">
                   {formatNumber(unread)}
@@ -151,15 +151,15 @@ function Row({ dialog: d }: { dialog: Dialog }) {
   return (
     <a href={toTribe(d.conversation_id!)} data-item tabIndex={-1}>
       <TribeAvatar tribe={card} />
-      <span class="two">
+      <span class="two-line">
         <span>
-          <b class="name cut" dir="auto">
+          <b class="name truncate" dir="auto">
             {card.name}
           </b>
           {isMuted(d) && <Icon name="quiet" small />}
         </span>
         <span>
-          <span class="say cut">{card.ends_at ? strings.dissolved : t.members(d.info?.members ?? 0)}</span>
+          <span class="subtitle truncate">{card.ends_at ? strings.dissolved : t.members(d.info?.members ?? 0)}</span>
           <Unread dialog={d} />
         </span>
       </span>
@@ -171,7 +171,7 @@ export function Welcome() {
   const some = tribes.value.length > 0;
   return (
     <div class="welcome">
-      <div class="comb">
+      <div class="avatar-cluster">
         {['dawn', 'cove', 'dusk'].map((art) => (
           <Avatar key={art} id={art} name="" image={`/art/${art}.svg`} shape="tribe" />
         ))}

@@ -74,7 +74,7 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
       requestAnimationFrame(() => {
         end.current?.closest('.scroll')?.scrollTo({ top: 0 });
         end.current?.parentElement
-          ?.querySelector<HTMLElement>('.posted .author > button')
+          ?.querySelector<HTMLElement>('.post-card .author > button')
           ?.focus({ preventScroll: true }); // Restore focus, because the clicked button was removed.
       }),
     );
@@ -92,7 +92,7 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
         writes && <Prompt dialog={d} rights={rights} />
       )}
       {fresh.n > 0 && (
-        <p class="fresh" role="status">
+        <p class="new-items" role="status">
           <button class="button main" onClick={show}>
             <Icon name="send" small />
             {d?.info?.large ? strings.newPosts : strings.nNewPosts(fresh.n)}

@@ -48,13 +48,13 @@ export function Avatar({ id, name, image, size, shape, here, children }: AvatarP
   const missing = useSignal(''); // URL of an image that failed to load.
   if (isAssistant(`${id}`))
     return (
-      <span class="face tribe model" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
+      <span class="avatar tribe model" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
         <Icon name="ask" />
       </span>
     );
   return (
     <span
-      class={`face${shape ? ` ${shape}` : ''}${here ? ' here' : ''}`}
+      class={`avatar${shape ? ` ${shape}` : ''}${here ? ' online' : ''}`}
       style={{ '--h': hue(id), ...(size && { '--d': `${size}px` }) }}
       aria-hidden="true"
     >
@@ -81,7 +81,7 @@ export function PersonAvatar({ id, size, presence }: { id: string; size?: number
   const p = person(id);
   if (p.gone)
     return (
-      <span class="face gone" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
+      <span class="avatar gone" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
         <Icon name="people" />
       </span>
     );
@@ -99,7 +99,7 @@ export function PersonAvatar({ id, size, presence }: { id: string; size?: number
 export function ChatAvatar({ dialog, size }: { dialog: Dialog; size?: number }) {
   if (isSaved(dialog) || isService(dialog))
     return (
-      <span class="face saved" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
+      <span class="avatar saved" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
         <Icon name={isSaved(dialog) ? 'bookmark' : 'megaphone'} />
       </span>
     );

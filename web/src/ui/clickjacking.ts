@@ -28,12 +28,12 @@ export function guardFirstClick(linked: boolean) {
   let timer: ReturnType<typeof setTimeout>;
   const hold = () => {
     if (hasInteracted || !linked) return;
-    classList.add('unseen');
+    classList.add('click-guard');
     clearTimeout(timer);
-    timer = setTimeout(() => classList.remove('unseen'), clickDelay);
+    timer = setTimeout(() => classList.remove('click-guard'), clickDelay);
   };
   const pressed = (e: Event) => {
-    if (!classList.contains('unseen')) hasInteracted = true;
+    if (!classList.contains('click-guard')) hasInteracted = true;
     else if (e.type === 'pointerdown') hold();
   };
   for (const press of ['pointerdown', 'keydown', 'click']) addEventListener(press, pressed, true);

@@ -37,7 +37,7 @@ export function Lazy<M extends Record<string, unknown>, K extends keyof M & stri
   const Screen = loaded.value.get(key) as ComponentType<object> | undefined;
   if (Screen) return <Screen {...(props ?? {})} />;
   return failed.value && !quiet ? (
-    <div class="nothing bad grow">
+    <div class="empty-state bad grow">
       <Icon name="warn" />
       <h2>{t.notLoaded}</h2>
       <p class="small soft">{t.notLoadedWhy}</p>

@@ -58,7 +58,7 @@ export function openMenu(
     items: items.filter((i) => typeof i === 'object'),
     above,
     back,
-    inSheet: at instanceof Event && Boolean((at.target as Element).closest('dialog.over')),
+    inSheet: at instanceof Event && Boolean((at.target as Element).closest('dialog.modal')),
   };
 }
 

@@ -71,7 +71,7 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: a click on the backdrop closes the dialog, as Esc does
     <dialog
-      class="over card"
+      class="modal card"
       ref={box}
       aria-label={title}
       onInput={() => {
@@ -109,7 +109,7 @@ export function confirm(
     <Sheet title={question}>
       <p class="soft pad">{explanation}</p>
       {choices}
-      <footer class="ends">
+      <footer class="form-actions">
         <button class="button" autofocus={!hasInteracted} onClick={closeSheet}>
           {t.cancel}
         </button>

@@ -18,9 +18,9 @@ export function Skeleton() {
   return (
     <>
       {[0, 1, 2].map((i) => (
-        <li key={i} class="wait" aria-busy="true" aria-label={t.loading}>
-          <span class="face" />
-          <span class="two grow">
+        <li key={i} class="skeleton" aria-busy="true" aria-label={t.loading}>
+          <span class="avatar" />
+          <span class="two-line grow">
             <i />
             <i />
           </span>

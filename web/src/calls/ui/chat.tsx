@@ -70,7 +70,7 @@ export function JoinCallBar({ dialog: d }: { dialog: Dialog }) {
   return (
     <div class="call-ongoing">
       <Icon name={state.video ? 'camera' : 'call'} />
-      <p class="grow cut" role="status">
+      <p class="grow truncate" role="status">
         <b>{state.video ? t.videoCall : t.voiceCall}</b> · {formatList(names, 'unit')}
       </p>
       {canCall(d) && (
@@ -101,7 +101,7 @@ export function CallRecordMessage({ dialog: d, record, mine }: { dialog: Dialog;
       <button aria-label={label} title={label} disabled={!canCall(d)} tabIndex={-1} onClick={() => call(d, video)}>
         <Icon name={video ? 'camera' : 'call'} />
       </button>
-      <b class="cut">{recordTitle(d, record, mine)}</b>
+      <b class="truncate">{recordTitle(d, record, mine)}</b>
       <span class="small soft num">
         {video ? t.video : strings.voice}
         {seconds ? ` · ${formatPlayTime(seconds * 1000)}` : ''}

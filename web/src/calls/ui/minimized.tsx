@@ -17,7 +17,7 @@ export function MinimizedCall({ call }: { call: ActiveCall }) {
       <button class="call-return" title={strings.returnToCall} onClick={expand}>
         {video ? <Video track={video} /> : <Icon name="call" />}
         <span class="sr">{strings.returnToCall}: </span>
-        <b class="cut" dir="auto">
+        <b class="truncate" dir="auto">
           {callTitle(call.conversation)}
         </b>
       </button>

@@ -34,7 +34,7 @@ export function CallScreen({ call }: { call: ActiveCall }) {
       )}
       <div class={alone ? 'call-summary' : 'call-heading'} data-ringing={isRingingOthers(call) || undefined}>
         {alone && <CallAvatar conversation={conversation} />}
-        <h2 class="cut" dir="auto">
+        <h2 class="truncate" dir="auto">
           {callTitle(conversation)}
         </h2>
         <Status call={call} />
@@ -130,7 +130,7 @@ function Ending({ call }: { call: ActiveCall }) {
           {hint}
         </p>
       )}
-      <div class="ends">
+      <div class="form-actions">
         <button class="button" onClick={dismissCall}>
           {t.close}
         </button>

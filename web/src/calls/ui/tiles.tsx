@@ -74,7 +74,7 @@ function Tile({ media, peer, grid, presenting }: TileProps) {
               <Icon name="mic" small />
             </span>
           )}
-          <span class="cut" dir="auto">
+          <span class="truncate" dir="auto">
             {name}
           </span>
         </p>

@@ -17,7 +17,7 @@ export interface TextActions {
 export function MessageText({ said, ...actions }: { said: Said } & TextActions) {
   const text = said.text ?? '';
   return (
-    <span class={isEmoji(text) ? 'words big' : 'words'}>
+    <span class={isEmoji(text) ? 'message-text big' : 'message-text'}>
       {renderSpans(text, 0, text.length, spansOf(said, Boolean(actions.onCommand)), actions)}
     </span>
   );

@@ -140,7 +140,7 @@ function useEmojiSuggestions(query: string, choose: (emoji: string) => void) {
   };
   const list = found.length > 0 && (
     // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: the ARIA listbox pattern
-    <ul class="offer card" role="listbox" aria-label={t.emoji}>
+    <ul class="suggestions card" role="listbox" aria-label={t.emoji}>
       {found.map(({ emoji, name }, i) => (
         // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the text field
         <li
@@ -155,7 +155,7 @@ function useEmojiSuggestions(query: string, choose: (emoji: string) => void) {
           }}
         >
           <span aria-hidden="true">{emoji}</span>
-          <span class="cut">{name}</span>
+          <span class="truncate">{name}</span>
         </li>
       ))}
     </ul>

@@ -38,16 +38,16 @@ export function PrivatePlaces() {
     openSheet(PrivatePlacesEditor);
   };
   return (
-    <p class="folk">
-      <button class="one" aria-haspopup="dialog" onClick={edit}>
+    <p class="nearby-list">
+      <button class="nearby-row" aria-haspopup="dialog" onClick={edit}>
         <span class="sign">
           <Icon name="lock" />
         </span>
         <span class="grow">
-          <span class="who">
-            <b class="cut">{strings.privatePlaces}</b>
+          <span class="headline">
+            <b class="truncate">{strings.privatePlaces}</b>
           </span>
-          <span class="small soft cut">{length ? strings.privateCount(length) : strings.noPrivate}</span>
+          <span class="small soft truncate">{length ? strings.privateCount(length) : strings.noPrivate}</span>
         </span>
       </button>
     </p>
@@ -100,10 +100,10 @@ function PrivatePlacesEditor() {
             ))}
           </ul>
         )}
-        <p class={locationError.value ? 'small wrong' : 'small soft'} role="status">
+        <p class={locationError.value ? 'small error-text' : 'small soft'} role="status">
           {locationErrorMessage() || (full ? strings.privateFull(maxPrivate) : marked.value && strings.marked)}
         </p>
-        <footer class="ends">
+        <footer class="form-actions">
           <button
             class="button main"
             ref={button}
