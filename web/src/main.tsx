@@ -52,16 +52,16 @@ function App() {
     document.querySelector<HTMLLinkElement>('link[rel=icon]')!.href = `/art/kith${unread.value ? '-unread' : ''}.svg`;
   }, [unread.value]);
   if (!me.value || (closeCode.value && !connected.value))
-    return <Lazy load={() => import('./accounts/sign-in.tsx')} what="SignIn" />;
+    return <Lazy load={() => import('./accounts/sign-in.tsx')} name="SignIn" />;
   return (
     <>
       <StatusBanner />
-      {callsLoaded.value && <Lazy load={() => import('./calls/ui/host.tsx')} what="CallHost" quiet />}
-      {ownSanctions.value[0] && <Lazy load={() => import('./sanctions/notice.tsx')} what="SanctionNotice" quiet />}
+      {callsLoaded.value && <Lazy load={() => import('./calls/ui/host.tsx')} name="CallHost" quiet />}
+      {ownSanctions.value[0] && <Lazy load={() => import('./sanctions/notice.tsx')} name="SanctionNotice" quiet />}
       {ownShares.value.live?.length ? (
-        <Lazy load={() => import('./location/banner.tsx')} what="LiveBanner" quiet />
+        <Lazy load={() => import('./location/banner.tsx')} name="LiveBanner" quiet />
       ) : null}
-      {reminderDue.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="ReminderBanner" quiet />}
+      {reminderDue.value && <Lazy load={() => import('./catchup/reminders.tsx')} name="ReminderBanner" quiet />}
       <div
         class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide assistant-section' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || at.at === 'public' || at.at === 'invite' || ('page' in at && at.page) || ('who' in at && at.who) ? ' detail-open' : ''}`}
         key={language.value}
@@ -69,17 +69,17 @@ function App() {
         <NavRail />
         <main>
           {at.at === 'settings' ? (
-            <Lazy load={() => import('./settings/settings.tsx')} what="Settings" />
+            <Lazy load={() => import('./settings/settings.tsx')} name="Settings" />
           ) : at.at === 'staff' ? (
-            <Lazy load={() => import('./staff/area.tsx')} what="StaffArea" props={at} />
+            <Lazy load={() => import('./staff/area.tsx')} name="StaffArea" props={at} />
           ) : at.at === 'people' ? (
-            <Lazy load={() => import('./people/people.tsx')} what="People" />
+            <Lazy load={() => import('./people/people.tsx')} name="People" />
           ) : at.at === 'tribes' ? (
-            <Lazy load={() => import('./tribes/tribes.tsx')} what="Tribes" />
+            <Lazy load={() => import('./tribes/tribes.tsx')} name="Tribes" />
           ) : at.at === 'ask' ? (
-            <Lazy load={() => import('./assistant/section.tsx')} what="AskSection" />
+            <Lazy load={() => import('./assistant/section.tsx')} name="AskSection" />
           ) : near ? (
-            <Lazy load={() => import('./nearby/nearby.tsx')} what="Nearby" />
+            <Lazy load={() => import('./nearby/nearby.tsx')} name="Nearby" />
           ) : (
             <>
               <Chats />
@@ -91,10 +91,10 @@ function App() {
       <Menu />
       <SheetHost />
       {at.at === 'chats' && at.stickers && (
-        <Lazy load={() => import('./stickers/pack.tsx')} what="StickerPackLink" props={{ id: at.stickers }} quiet />
+        <Lazy load={() => import('./stickers/pack.tsx')} name="StickerPackLink" props={{ id: at.stickers }} quiet />
       )}
       {at.at === 'chats' && at.scanned && (
-        <Lazy load={() => import('./encryption/links.tsx')} what="EncryptionLink" props={{ path: at.scanned }} quiet />
+        <Lazy load={() => import('./encryption/links.tsx')} name="EncryptionLink" props={{ path: at.scanned }} quiet />
       )}
       <Toast />
     </>
@@ -103,7 +103,7 @@ function App() {
 
 function NavRail() {
   const at = 'tribe' in route.value ? 'tribes' : route.value.at;
-  const asked = incomingFriendRequests().length + followRequests.value.length + unreadPersonNotices.value;
+  const pendingCount = incomingFriendRequests().length + followRequests.value.length + unreadPersonNotices.value;
   const waiting = unread.value + invitations.value.length;
   const here = (is: boolean) => (is ? 'page' : undefined);
   return (
@@ -133,9 +133,9 @@ function NavRail() {
       <a class="rail-link" href={toPerson()} aria-current={here(at === 'people')}>
         <Icon name="people" />
         <span>{t.people}</span>
-        {asked > 0 && (
+        {pendingCount > 0 && (
           <span class="badge">
-            {formatNumber(asked)}
+            {formatNumber(pendingCount)}
             <span class="sr"> {unreadPersonNotices.value ? t.unreadWord : t.requests}</span>
           </span>
         )}
@@ -181,18 +181,18 @@ function NavRail() {
 
 function Chat() {
   const at = route.value;
-  if (at.at === 'public') return <Lazy load={() => import('./public/directory.tsx')} what="PublicRoute" props={at} />;
+  if (at.at === 'public') return <Lazy load={() => import('./public/directory.tsx')} name="PublicRoute" props={at} />;
   if (at.at === 'invite')
-    return <Lazy key={at.link} load={() => import('./start/invite.tsx')} what="InviteScreen" props={at} />;
+    return <Lazy key={at.link} load={() => import('./start/invite.tsx')} name="InviteScreen" props={at} />;
   if (at.at === 'chat' && at.room)
-    return <Lazy load={() => import('./rooms/room.tsx')} what="Room" props={{ conversation: at.conversation }} />;
+    return <Lazy load={() => import('./rooms/room.tsx')} name="Room" props={{ conversation: at.conversation }} />;
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);
   if (at.at === 'chat' && !dialog && at.conversation > 0)
     return (
       <Lazy
         key={at.conversation}
         load={() => import('./groups/join.tsx')}
-        what="JoinScreen"
+        name="JoinScreen"
         props={{ conversation: at.conversation, link: at.link }}
       />
     );
@@ -208,19 +208,19 @@ function Chat() {
       </section>
     );
   if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || (dialog.info?.page_of && !at.details && !at.files)))
-    return <Lazy load={() => import('./tribes/page.tsx')} what="PageInChats" props={{ dialog, seq: at.seq }} />;
+    return <Lazy load={() => import('./tribes/page.tsx')} name="PageInChats" props={{ dialog, seq: at.seq }} />;
   if (at.at === 'chat' && at.details)
-    return <Lazy load={() => import('./conversation/details.tsx')} what="Details" props={{ dialog }} />;
+    return <Lazy load={() => import('./conversation/details.tsx')} name="Details" props={{ dialog }} />;
   if (at.at === 'chat' && at.files && dialog.side !== 'ASKED')
     return (
-      <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="SharedFiles" props={{ dialog }} />
+      <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} name="SharedFiles" props={{ dialog }} />
     );
   if (at.at === 'chat' && isAssistant(dialog.peer))
     return (
       <Lazy
         key={dialog.peer}
         load={() => import('./assistant/chat.tsx')}
-        what="AssistantChat"
+        name="AssistantChat"
         props={{ id: dialog.peer!, seq: at.seq, up: '#/' }}
       />
     );

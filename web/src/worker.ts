@@ -59,8 +59,8 @@ async function newest(request: Request): Promise<Response> {
 
 async function kept(request: Request): Promise<Response> {
   const cache = await caches.open(place);
-  const there = await cache.match(request, anyVary);
-  if (there) return there;
+  const existing = await cache.match(request, anyVary);
+  if (existing) return existing;
   const answer = await fetch(request);
   if (answer.ok) await cache.put(request, answer.clone());
   return answer;

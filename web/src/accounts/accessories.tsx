@@ -8,23 +8,23 @@ import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { userResource, type Action } from '../store/resource.ts';
 import { formatDate, formatDateTime, t } from '../i18n/index.ts';
 
-function after(there: ListAccessoriesResponse, { method, request }: Action): ListAccessoriesResponse {
+function after(existing: ListAccessoriesResponse, { method, request }: Action): ListAccessoriesResponse {
   if (method === 'Accessories.Unpair')
-    return { ...there, accessories: there.accessories?.filter((a) => a.id !== request.id) };
+    return { ...existing, accessories: existing.accessories?.filter((a) => a.id !== request.id) };
   if (method === 'Accessories.Rename')
     return {
-      ...there,
-      accessories: there.accessories?.map((a) => (a.id === request.id ? { ...a, name: request.name } : a)),
+      ...existing,
+      accessories: existing.accessories?.map((a) => (a.id === request.id ? { ...a, name: request.name } : a)),
     };
-  return there;
+  return existing;
 }
 
 const paired = userResource<ListAccessoriesResponse>({
   key: 'accessories',
-  first: {},
-  after,
+  initial: {},
+  apply: after,
   events: ['AccessoriesChanged'],
-  async ask(call) {
+  async fetcher(call) {
     const { accessories, log } = await call('Accessories.List', {});
     return { accessories: accessories?.map(({ id, name, at }) => ({ id, name, at })), log }; // Don't cache fingerprints; they are unused here.
   },
@@ -52,7 +52,7 @@ export function Accessories() {
         {accessories.map((a) =>
           row(a.name!, `${t.accessoryDid.PAIRED} · ${formatDate(a.at!)}`, () => <Edit accessory={a} />),
         )}
-        {row(t.accessoryLog, t.accessoryLogSays, Log)}
+        {row(t.accessoryLog, t.accessoryLogDescription, Log)}
       </Rows>
     </>
   );
@@ -70,7 +70,7 @@ function Edit({ accessory: { id, name: old = '' } }: { accessory: Accessory }) {
         class="form"
         onSubmit={(e) => {
           e.preventDefault();
-          end(paired.does('Accessories.Rename', { id, name: name.value.trim() }));
+          end(paired.mutate('Accessories.Rename', { id, name: name.value.trim() }));
         }}
       >
         <label class="field">
@@ -88,7 +88,7 @@ function Edit({ accessory: { id, name: old = '' } }: { accessory: Accessory }) {
           />
         </label>
         <footer class="form-actions">
-          <button type="button" class="button bad" onClick={() => end(paired.does('Accessories.Unpair', { id }))}>
+          <button type="button" class="button bad" onClick={() => end(paired.mutate('Accessories.Unpair', { id }))}>
             {t.unpair}
           </button>
           <button class="button main" disabled={!name.value.trim()}>

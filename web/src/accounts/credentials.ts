@@ -38,7 +38,7 @@ export const withReauthentication = (then: () => unknown) =>
       if (trusted_at)
         return showStepInSheet({
           title: strings.newHere,
-          says: strings.newHereSays(formatDateTime(trusted_at)),
+          description: strings.newHereDescription(formatDateTime(trusted_at)),
           others: [[t.understood, closeSheet], anchor && [strings.stolen, () => reclaimAccount(anchor), 'plain']],
         });
       // An email address, phone number or linked account can confirm identity only if the anchor is also
@@ -60,7 +60,7 @@ function confirm(all: CredentialItem[], then: () => unknown, codesLater: boolean
   const reset = () =>
     showStepInSheet({
       title: strings.forgotten,
-      says: strings.forgottenSays,
+      description: strings.forgottenDescription,
       main: [
         strings.reset,
         () => {
@@ -71,7 +71,8 @@ function confirm(all: CredentialItem[], then: () => unknown, codesLater: boolean
     });
   showStepInSheet({
     title: strings.confirm,
-    says: codesLater && !second ? `${strings.confirmSays} ${strings.codesLater}` : strings.confirmSays,
+    description:
+      codesLater && !second ? `${strings.confirmDescription} ${strings.codesLater}` : strings.confirmDescription,
     fields: password && [[strings.ways[password.method as SignInMethod], 'password']],
     main: password && [t.continue, (answer) => use({ answer })],
     others: [
@@ -90,10 +91,10 @@ function confirm(all: CredentialItem[], then: () => unknown, codesLater: boolean
 
 const isName = (c?: CredentialItem) => ['MAIL', 'PHONE', 'PROVIDER'].includes(c?.method ?? '');
 const leavesWayBack = (c?: CredentialItem) => isName(c) && c!.id === ownCredentials.value.anchor?.id;
-const addressSays = (method: SignInMethod) =>
+const addressDescription = (method: SignInMethod) =>
   leavesWayBack(ownCredentials.value.credentials?.find((c) => c.method === method))
-    ? `${strings.addressSays}\n\n${strings.wayBackSays}`
-    : strings.addressSays;
+    ? `${strings.addressDescription}\n\n${strings.wayBackDescription}`
+    : strings.addressDescription;
 
 /** setCredential prompts the user to add or replace a credential of the given type. */
 export async function setCredential(method: SignInMethod) {
@@ -106,7 +107,7 @@ export async function setCredential(method: SignInMethod) {
   if (method === 'PASSWORD' || second) {
     return showStepInSheet({
       title,
-      says: strings.passwordSays,
+      description: strings.passwordDescription,
       fields: second
         ? [
             [strings.newPassword, 'newPassword'],
@@ -122,7 +123,7 @@ export async function setCredential(method: SignInMethod) {
   }
   return showStepInSheet({
     title,
-    says: addressSays(method),
+    description: addressDescription(method),
     fields: [[title, 'MAIL']],
     main: [
       strings.sendCode,
@@ -146,7 +147,7 @@ export const changeNumber = () =>
       const askNew = (number_lost?: boolean) =>
         showStepInSheet({
           title,
-          says: number_lost ? strings.numberLostSays : addressSays('PHONE'),
+          description: number_lost ? strings.numberLostDescription : addressDescription('PHONE'),
           fields: [[title, 'PHONE']],
           main: [
             strings.sendCode,
@@ -162,7 +163,7 @@ export const changeNumber = () =>
       ];
       return showStepInSheet({
         title: strings.oldNumber,
-        says: `${strings.oldNumberSays(old.label!)} ${strings.typeItWhole}`,
+        description: `${strings.oldNumberDescription(old.label!)} ${strings.typeItWhole}`,
         fields: [[strings.oldNumber, 'PHONE']],
         others: [lost],
         main: [
@@ -191,7 +192,7 @@ async function offerSignOut() {
   if (devices.length < 2) return closeSheet();
   return showStepInSheet({
     title: strings.passwordSaved,
-    says: strings.othersStay,
+    description: strings.othersStay,
     main: [t.signOutOthers, () => httpCall('Devices.SignOut', { all_others: true }).then(closeSheet), 'bad'],
     others: [[t.close, closeSheet]],
   });
@@ -200,9 +201,9 @@ async function offerSignOut() {
 export const remove = ({ id, method, label }: CredentialItem) =>
   showStepInSheet({
     title: strings.removeIt,
-    says:
+    description:
       [strings.ways[method as SignInMethod], label].filter(Boolean).join(': ') +
-      (leavesWayBack({ id, method }) ? `\n\n${strings.wayBackSays}` : ''),
+      (leavesWayBack({ id, method }) ? `\n\n${strings.wayBackDescription}` : ''),
     main: [strings.remove, () => httpCall('Credentials.Remove', { id }).then(closeSheet), 'bad'],
     others: [[t.cancel, closeSheet]],
   });

@@ -59,7 +59,7 @@ export function Devices() {
   const mine = devices.value?.find((d) => d.device_id === here());
   const others = devices.value?.filter((d) => d.device_id !== here()) ?? [];
   const ask = (d: DeviceItem) =>
-    confirm(t.signOutDevice(nameOf(d)), t.signOutDeviceSays, t.signOut, () => send({ device_id: d.device_id! }));
+    confirm(t.signOutDevice(nameOf(d)), t.signOutDeviceDescription, t.signOut, () => send({ device_id: d.device_id! }));
   return (
     <>
       <p class="soft">{t.devicesSay}</p>
@@ -82,7 +82,9 @@ export function Devices() {
           </Rows>
           <button
             class="button bad below"
-            onClick={() => confirm(t.signOutOthers, t.signOutOthersSays, t.signOut, () => send({ all_others: true }))}
+            onClick={() =>
+              confirm(t.signOutOthers, t.signOutOthersDescription, t.signOut, () => send({ all_others: true }))
+            }
           >
             {t.signOutOthers}
           </button>

@@ -10,7 +10,7 @@ import { seenInviteKey } from '../store/credentials.ts';
 import { strings } from './strings.ts';
 
 export interface Invitation {
-  says: string;
+  description: string;
   name?: string;
   photo?: string; // A data URL.
   isPersonal: boolean;
@@ -41,7 +41,7 @@ export function useInvitation(): Invitation | undefined {
   const isPersonal = !conversation_id;
   const invited = isPersonal ? strings.invitedByPerson : strings.invitedToChat;
   return {
-    says: invalid ? strings.invalidInvite : invited(name),
+    description: invalid ? strings.invalidInvite : invited(name),
     name,
     photo: photo && `data:${photo_mime};base64,${photo}`,
     isPersonal,

@@ -68,7 +68,7 @@ async function askName() {
   const named = (await call('Credentials.List', {})).credentials?.[0]?.method === 'PASSWORD'; // Already has a username.
   showStepInSheet({
     title: strings.welcome,
-    says: named ? '' : strings.welcomeSays,
+    description: named ? '' : strings.welcomeDescription,
     fields: named
       ? [[strings.yourName, 'text']]
       : [
@@ -92,7 +92,7 @@ async function approve(link: string) {
   };
   showStepInSheet({
     title: strings.approve,
-    says: `${[device, nearby ? strings.sameNetwork : strings.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${strings.approveSays}\n\n${strings.typeNumber(number)}`,
+    description: `${[device, nearby ? strings.sameNetwork : strings.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${strings.approveDescription}\n\n${strings.typeNumber(number)}`,
     fields: [[strings.theNumber, 'digits']],
     main: [strings.signItIn, sure],
     others: [[t.cancel, closeSheet]],
@@ -106,13 +106,13 @@ function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
     navigate(toSettings('security'));
     showStepInSheet({
       title: strings.strangerOut,
-      says: strings.strangerOutSays(strings.ways[entry.method as 'MAIL']),
+      description: strings.strangerOutDescription(strings.ways[entry.method as 'MAIL']),
       others: [[t.understood, closeSheet], anchor && [strings.takeBack, () => reclaimAccount(anchor), 'plain']],
     });
   };
   showStepInSheet({
     title: strings.wasItYou,
-    says: `${reminder ? strings.reminderSays : strings.wasItYouSays}\n\n${[entry.detail, formatDateTime(entry.at!)].filter(Boolean).join(' · ')}`,
+    description: `${reminder ? strings.reminderDescription : strings.wasItYouDescription}\n\n${[entry.detail, formatDateTime(entry.at!)].filter(Boolean).join(' · ')}`,
     details: [entry.city, entry.network].filter(Boolean).join(' · '),
     main: [strings.notMe, end, 'bad'],
     others: [[strings.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
@@ -126,7 +126,7 @@ function warnOfFormer({ second_password, left_at, until }: FormerCredentialItem,
   };
   showStepInSheet({
     title: strings.wasItYou,
-    says: (second_password ? strings.lockWarning : strings.formerWarning)(
+    description: (second_password ? strings.lockWarning : strings.formerWarning)(
       anchor.label!,
       formatDateTime(left_at!),
       formatDateTime(until!),
@@ -139,7 +139,7 @@ function warnOfFormer({ second_password, left_at, until }: FormerCredentialItem,
 const warnOfReset = (at: number) =>
   showStepInSheet({
     title: strings.resetBegun,
-    says: strings.resetWarning(formatDateTime(at)),
+    description: strings.resetWarning(formatDateTime(at)),
     main: [strings.stopReset, () => call('Credentials.SetReset', {}).then(closeSheet), 'bad'],
     others: [[strings.itWasMe, closeSheet]],
   });
@@ -147,7 +147,7 @@ const warnOfReset = (at: number) =>
 const warnOfNumber = ({ label, added_at }: CredentialItem) =>
   showStepInSheet({
     title: strings.numberChanges,
-    says: strings.numberChangesSays(label!, formatDateTime(added_at!)),
+    description: strings.numberChangesDescription(label!, formatDateTime(added_at!)),
     main: [strings.stopChange, stopNewNumber, 'bad'],
     others: [[strings.itWasMe, closeSheet]],
   });

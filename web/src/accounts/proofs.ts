@@ -22,8 +22,8 @@ export const fetchSignInMethods = () =>
     (w) => {
       signInMethods.value = w;
     },
-    (no: { code: string }) => {
-      if (!signInMethods.value?.url) signInMethods.value = { offline: no.code === 'offline' };
+    (error: { code: string }) => {
+      if (!signInMethods.value?.url) signInMethods.value = { offline: error.code === 'offline' };
     },
   );
 
@@ -69,7 +69,7 @@ export async function byCode(
   const sent = caller ? strings.weCall(to, caller) : (long_code ? strings.longCodeSent : strings.codeSent)(to);
   show({
     title: strings.enterCode,
-    says: existing_accounts_only
+    description: existing_accounts_only
       ? `${strings.existingAccountsOnly(to)}${caller || long_code ? `\n\n${sent}` : ''}`
       : sent,
     fields: [long_code ? [strings.longCode, 'longCode'] : [strings.code, 'code']],
@@ -106,7 +106,7 @@ export function byKnownAddress(
   const kind = label.includes('@') ? 'MAIL' : 'PHONE';
   show({
     title: strings.codeTo(label),
-    says: strings.typeItWhole,
+    description: strings.typeItWhole,
     fields: [[strings.ways[kind], kind]],
     main: [strings.sendCode, (to) => byCode(show, requireKind(kind, to), use, others, { ticket })],
     others,

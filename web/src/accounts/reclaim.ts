@@ -23,7 +23,11 @@ export const nameOf = ({ label }: CredentialItem) => label || strings.ways.PASSW
 export const reclaimAccount = (anchor: CredentialItem) =>
   showStepInSheet({
     title: strings.takeBack,
-    says: [strings.takeBackSays, strings.whatStays(nameOf(anchor)), anchor.method !== 'PASSWORD' && strings.secureFirst]
+    description: [
+      strings.takeBackDescription,
+      strings.whatStays(nameOf(anchor)),
+      anchor.method !== 'PASSWORD' && strings.secureFirst,
+    ]
       .filter(Boolean)
       .join('\n\n'),
     main: [t.continue, () => prove(anchor, 'SignIn.Finish', (proof) => reclaimWith({ proof })), 'bad'],
@@ -40,7 +44,7 @@ export async function reclaimWith(request: FinishSignInRequest): Promise<void> {
     cookie: true,
   }).catch(localizeReclaimError);
   if (second_factor) return askSecond(second_factor);
-  if (!tokens) throw new KithError('invalid', strings.dormantSays);
+  if (!tokens) throw new KithError('invalid', strings.dormantDescription);
   acceptTokens(tokens, canRefreshToken() ? session() : undefined); // A sign-in link names another device.
   return showReclaimStatus();
 }
@@ -49,7 +53,7 @@ function askSecond({ ticket, hint, recovery }: SecondFactor) {
   const use = (proof: Proof) => reclaimWith({ ticket, proof });
   showStepInSheet({
     title: strings.enterSecond,
-    says: hint && strings.hintIs(hint),
+    description: hint && strings.hintIs(hint),
     fields: [[strings.ways.SECOND_PASSWORD, 'password']],
     main: [t.continue, (answer) => use({ answer })],
     others: [
@@ -65,16 +69,16 @@ export async function showReclaimStatus() {
   const next = credentials.some((c) => c.method === 'SECOND_PASSWORD') ? strings.secondStays : strings.addSecond;
   return showStepInSheet({
     title: strings.takenBack,
-    says: `${strings.takenBackSays} ${next}`,
+    description: `${strings.takenBackDescription} ${next}`,
     others: [[t.understood, closeSheet]],
   });
 }
 
 /** localizeReclaimError rethrows a recovery error with a more specific message in the user's language. */
-export function localizeReclaimError(no: KithError): never {
+export function localizeReclaimError(error: KithError): never {
   const text =
-    no.code === 'conflict' ? strings.otherAccount : no.reason === 'no_account_to_recover' && strings.noAnchor;
-  throw text ? new KithError(no.code, text) : no;
+    error.code === 'conflict' ? strings.otherAccount : error.reason === 'no_account_to_recover' && strings.noAnchor;
+  throw text ? new KithError(error.code, text) : error;
 }
 
 /**
@@ -85,12 +89,12 @@ export function showPendingReclaim({ at, here }: ReclaimItem, anchor: Credential
   if (here)
     return showStepInSheet({
       title: strings.takeBackWaits,
-      says: strings.takeBackWaitsSays(formatDateTime(at!)),
+      description: strings.takeBackWaitsDescription(formatDateTime(at!)),
       others: [[t.understood, closeSheet]],
     });
   return showStepInSheet({
     title: strings.wasItYou,
-    says: `${strings.takeBackWarning(nameOf(anchor), formatDateTime(at!))}\n\n${strings.fasterHere}`,
+    description: `${strings.takeBackWarning(nameOf(anchor), formatDateTime(at!))}\n\n${strings.fasterHere}`,
     main: [strings.stopTakeBack, () => cancelReclaim(anchor), 'bad'],
     others: [
       [strings.takeBackHere, () => reclaimAccount(anchor)],
@@ -107,7 +111,7 @@ export const cancelReclaimWith = (proof: Proof) =>
     .then(() =>
       showStepInSheet({
         title: strings.takeBackStopped,
-        says: strings.takeBackStoppedSays,
+        description: strings.takeBackStoppedDescription,
         others: [[t.understood, closeSheet]],
       }),
     );

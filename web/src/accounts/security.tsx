@@ -55,7 +55,7 @@ function Credentials() {
   const next = ownCredentials.value.new_number;
   return (
     <>
-      <p class="soft">{strings.securitySays}</p>
+      <p class="soft">{strings.securityDescription}</p>
       <h2>{strings.waysToSignIn}</h2>
       <Rows>
         {one('MAIL', mail)}
@@ -83,7 +83,7 @@ function Credentials() {
         {hasPasskeys() && (
           <Row
             name={strings.newPasskey}
-            hint={strings.passkeySays}
+            hint={strings.passkeyDescription}
             change={() => withReauthentication(() => setCredential('PASSKEY'))}
           />
         )}
@@ -102,7 +102,7 @@ function Credentials() {
         {one('SECOND_PASSWORD', true)}
         {all('SECOND_PASSWORD')[0] && one('RECOVERY_MAIL', mail)}
       </Rows>
-      <p class="small soft below">{strings.twoStepsSays}</p>
+      <p class="small soft below">{strings.twoStepsDescription}</p>
     </>
   );
 }
@@ -135,7 +135,9 @@ function Anchor() {
           )}
         </li>
       </Rows>
-      <p class="small soft below">{anchor.method === 'PASSWORD' ? strings.passwordAnchorSays : strings.anchorSays}</p>
+      <p class="small soft below">
+        {anchor.method === 'PASSWORD' ? strings.passwordAnchorDescription : strings.anchorDescription}
+      </p>
     </>
   );
 }

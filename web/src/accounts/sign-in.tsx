@@ -39,7 +39,7 @@ export function SignIn({ heading = location.hostname }: { heading?: string }) {
       <>
         <main class="empty-state sign-in full-page">
           <Logo />
-          <Lazy load={required} what="RequiredSteps" />
+          <Lazy load={required} name="RequiredSteps" />
         </main>
         <SheetHost />
       </>
@@ -49,20 +49,20 @@ export function SignIn({ heading = location.hostname }: { heading?: string }) {
       <main class="empty-state sign-in full-page">
         <Logo />
         <h1>{t.wasDeleted}</h1>
-        <p class="soft">{t.wasDeletedSays}</p>
+        <p class="soft">{t.wasDeletedDescription}</p>
       </main>
     );
   if (!signInMethods.value) return null;
-  const { title, says, link } = why ? t.ended[why] : { title: heading, says: '', link: true };
+  const { title, description, link } = why ? t.ended[why] : { title: heading, description: '', link: true };
   return (
     <main class="empty-state sign-in full-page">
       <Logo />
       {link && signInMethods.value.url ? (
-        <Welcome title={title} says={says} enter={enter} />
+        <Welcome title={title} description={description} enter={enter} />
       ) : (
         <>
           <h1>{title}</h1>
-          {says && <p class="soft">{says}</p>}
+          {description && <p class="soft">{description}</p>}
           {signInMethods.value.offline ? (
             <p class="soft" role="status">
               {t.offline}

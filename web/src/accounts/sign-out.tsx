@@ -15,14 +15,14 @@ import { outbox } from '../store/outbox.ts';
 import { t } from '../i18n/index.ts';
 
 /** withUnsentWarning appends a warning about unsent changes, if there are any. */
-export const withUnsentWarning = (says: string) =>
-  outbox.value.length ? `${says} ${t.wouldBeLost(outbox.value.length)}` : says;
+export const withUnsentWarning = (description: string) =>
+  outbox.value.length ? `${description} ${t.wouldBeLost(outbox.value.length)}` : description;
 
 const losesEncryptedChats = () => deviceState.value === 'ready' && hasEncryptedChats.value;
 
 const signOutWarning = () =>
   [
-    losesEncryptedChats() ? t.signOutEncrypted : t.signOutHereSays,
+    losesEncryptedChats() ? t.signOutEncrypted : t.signOutHereDescription,
     loadLocalState().private?.length && t.signOutPlaces,
     !connected.value && t.signOutUnheard,
   ]
@@ -44,5 +44,5 @@ export const signOut = () =>
       await erase();
       location.assign(location.pathname);
     },
-    losesEncryptedChats() && <Lazy load={loadChatScreens} what="ShowRecoveryKey" quiet />,
+    losesEncryptedChats() && <Lazy load={loadChatScreens} name="ShowRecoveryKey" quiet />,
   );

@@ -36,7 +36,7 @@ export type Button = [name: string, act: StepAction, look?: 'bad' | 'plain'];
 
 export interface Step {
   title: string;
-  says?: string;
+  description?: string;
   details?: string; // Technical information, which is collapsed.
   shows?: ComponentChildren;
   fields?: [name: string, kind: keyof typeof kinds][];
@@ -56,15 +56,15 @@ export const showStepInSheet: ShowStep = (step) =>
     </Sheet>
   ));
 
-export const showFailure = (no: unknown) =>
-  showStepInSheet({ title: strings.notDone, says: errorMessage(no), others: [[t.understood, closeSheet]] });
+export const showFailure = (error: unknown) =>
+  showStepInSheet({ title: strings.notDone, description: errorMessage(error), others: [[t.understood, closeSheet]] });
 
 /** errorMessage formats an error as a sentence for display. */
-export function errorMessage(no: unknown): string {
-  if (!(no instanceof KithError)) return strings.noPasskey; // Other errors come from the passkey dialog.
+export function errorMessage(error: unknown): string {
+  if (!(error instanceof KithError)) return strings.noPasskey; // Other errors come from the passkey dialog.
   return (
-    { offline: strings.tryAgain, expired: strings.tooLate }[no.code] ??
-    `${no.message.charAt(0).toUpperCase()}${no.message.slice(1).replace(/[.。]$/, '')}${strings.fullStop}`
+    { offline: strings.tryAgain, expired: strings.tooLate }[error.code] ??
+    `${error.message.charAt(0).toUpperCase()}${error.message.slice(1).replace(/[.。]$/, '')}${strings.fullStop}`
   );
 }
 
@@ -74,7 +74,7 @@ function submitWhenComplete({ currentTarget: input }: { currentTarget: HTMLInput
   if (input.value.match(/\p{Nd}/gu)?.length === codeDigits) input.form?.requestSubmit();
 }
 
-export function Form({ step: { says, details, shows, fields = [], main, others = [] } }: { step: Step }) {
+export function Form({ step: { description, details, shows, fields = [], main, others = [] } }: { step: Step }) {
   const form = useRef<HTMLFormElement>(null);
   const busy = useSignal(false);
   const refused = useSignal('');
@@ -86,8 +86,8 @@ export function Form({ step: { says, details, shows, fields = [], main, others =
     [busy.value, refused.value] = [true, ''];
     try {
       await act?.(...inputs().map((i) => (i.type === 'password' ? i.value : i.value.trim())));
-    } catch (no) {
-      refused.value = errorMessage(no);
+    } catch (error) {
+      refused.value = errorMessage(error);
       if (fields.length === 1) inputs()[0]?.select(); // With several fields, the invalid one is unknown.
     }
     busy.value = false;
@@ -103,7 +103,7 @@ export function Form({ step: { says, details, shows, fields = [], main, others =
         void run(main?.[1]);
       }}
     >
-      {says && <p class="soft">{says}</p>}
+      {description && <p class="soft">{description}</p>}
       {details && (
         <details class="small soft">
           <summary>{t.details}</summary>

@@ -6,7 +6,7 @@ import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/index.ts';
 
 export const askToSwitch = (next: Session) =>
-  confirm(t.switchAsk, t.switchSays(next.user), t.switchAccount, () => {
+  confirm(t.switchAsk, t.switchDescription(next.user), t.switchAccount, () => {
     void adoptSession(next).then((accepted) => (accepted ? location.reload() : refuseLink()));
   });
 

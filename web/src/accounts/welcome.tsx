@@ -31,14 +31,23 @@ const show = (step?: Step) => {
   now.value = step;
 };
 const back = (): Button => [strings.back, () => show(), 'plain'];
-const failed = (no: unknown) => show({ title: strings.notSignedIn, says: errorMessage(no), others: [back()] });
+const failed = (error: unknown) =>
+  show({ title: strings.notSignedIn, description: errorMessage(error), others: [back()] });
 
 /** The routes that users share as links. A new user returns to such a route after signing up. */
 const sharedRoute = /^#\/(@|(c|t|people|invite|stickers)\/)/;
 
 const signedIn = signal<Session | undefined>(undefined);
 
-export function Welcome({ title, says, enter }: { title: string; says: string; enter: (who: Session) => void }) {
+export function Welcome({
+  title,
+  description,
+  enter,
+}: {
+  title: string;
+  description: string;
+  enter: (who: Session) => void;
+}) {
   useEffect(() => {
     const returned = fromProvider();
     if (returned?.method === 'SignIn.Finish')
@@ -50,7 +59,8 @@ export function Welcome({ title, says, enter }: { title: string; says: string; e
     });
   }, []);
   const invitation = useInvitation();
-  const step = now.value ?? (says ? first(title, says) : first(invitation?.name || title, invitation?.says));
+  const step =
+    now.value ?? (description ? first(title, description) : first(invitation?.name || title, invitation?.description));
   return (
     <>
       {!now.value && invitation?.photo && <InvitationPhoto {...invitation} />}
@@ -66,11 +76,11 @@ const InvitationPhoto = ({ photo, isPersonal }: Invitation) => (
   </span>
 );
 
-function first(title: string, says?: string): Step {
+function first(title: string, description?: string): Step {
   const { mail, sms, password_sign_up } = signInMethods.value!;
   return {
     title,
-    says: says || (mail || sms ? strings.signInOrUp : ''),
+    description: description || (mail || sms ? strings.signInOrUp : ''),
     fields: [[names(), 'name']],
     main: [t.continue, (name) => onward(name, {})],
     others: [
@@ -78,7 +88,8 @@ function first(title: string, says?: string): Step {
       ...services({}),
       !inPortal && [
         strings.useOtherDevice,
-        () => show({ title: strings.scan, says: strings.scanSays, shows: <LinkingCode />, others: [back()] }),
+        () =>
+          show({ title: strings.scan, description: strings.scanDescription, shows: <LinkingCode />, others: [back()] }),
         'plain',
       ],
       (mail || sms) && [strings.usePassword, (name) => password(name, {}), 'plain'],
@@ -92,7 +103,7 @@ function takeBack() {
   const choice = { reclaim: true };
   show({
     title: strings.takeBack,
-    says: `${strings.useOldest} ${strings.secureFirst}\n\n${strings.takeBackSays}\n\n${strings.askSupport}`,
+    description: `${strings.useOldest} ${strings.secureFirst}\n\n${strings.takeBackDescription}\n\n${strings.askSupport}`,
     fields: [[names(), 'name']],
     main: [t.continue, (name) => onward(name, choice), 'bad'],
     others: [...services(choice), back()],
@@ -130,7 +141,7 @@ function names() {
 const password = (known: string, choice: FinishSignInRequest) =>
   show({
     title: strings.enterPassword,
-    says: known,
+    description: known,
     fields: known
       ? [[strings.ways.PASSWORD, 'password']]
       : [
@@ -148,7 +159,7 @@ function signUp() {
   const request_id = randomId();
   show({
     title: strings.newAccount,
-    says: strings.newAccountSays,
+    description: strings.newAccountDescription,
     fields: [
       [strings.chooseUsername, 'name'],
       [strings.ways.PASSWORD, 'newPassword'],
@@ -172,9 +183,9 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
     ...request,
     installation: installation(),
     cookie: true,
-  }).catch((no: KithError) => {
-    if (request.reclaim) localizeReclaimError(no);
-    throw no;
+  }).catch((error: KithError) => {
+    if (request.reclaim) localizeReclaimError(error);
+    throw error;
   });
   if (tokens && request.reclaim) location.replace((sharedStorage[reclaimedRoute] = reclaimedRoute));
   if (created && !inPortal)
@@ -191,7 +202,7 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
     );
     show({
       title: strings.wasItYou,
-      says: `${[strings.formerSays(formatDateTime(accounts[0]!.left_at!)), several && strings.formerSeveral, other_account && strings.formerTaken].filter(Boolean).join(' ')}\n\n${strings.takeBackSays}`,
+      description: `${[strings.formerDescription(formatDateTime(accounts[0]!.left_at!)), several && strings.formerSeveral, other_account && strings.formerTaken].filter(Boolean).join(' ')}\n\n${strings.takeBackDescription}`,
       others: [
         ...each,
         [other_account ? strings.toOtherAccount : strings.numberIsNew, () => again({ ignore_former: true })],
@@ -201,7 +212,7 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
   } else if (dormant) {
     show({
       title: strings.dormant,
-      says: strings.dormantSays,
+      description: strings.dormantDescription,
       others: [
         [strings.accountIsMine, () => (second_factor ? second(second_factor, request, again) : show())],
         [strings.numberIsNew, () => finish({ ...request, sign_up: true })],
@@ -221,14 +232,14 @@ function second(
     const { reset_at, number_only } = await httpCall('SignIn.Reset', { installation: installation(), ticket });
     show({
       title: strings.resetBegun,
-      says: (number_only ? strings.numberFreeAt : strings.resetAt)(formatDateTime(reset_at!)),
+      description: (number_only ? strings.numberFreeAt : strings.resetAt)(formatDateTime(reset_at!)),
       others: [back()],
     });
   };
   const forgotten = () =>
     show({
       title: strings.forgotten,
-      says: first.reclaim ? strings.noResetToTakeBack : strings.forgottenSays,
+      description: first.reclaim ? strings.noResetToTakeBack : strings.forgottenDescription,
       others: [
         recovery && [strings.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)],
         !first.reclaim && [strings.reset, reset],
@@ -238,12 +249,12 @@ function second(
   const notMine = () =>
     show({
       title: strings.notMyLock,
-      says: `${strings.lockSays}\n\n${strings.takeBackSays}`,
+      description: `${strings.lockDescription}\n\n${strings.takeBackDescription}`,
       others: [[strings.takeBack, () => again({ reclaim: true })], back()],
     });
   show({
     title: strings.enterSecond,
-    says: hint && strings.hintIs(hint),
+    description: hint && strings.hintIs(hint),
     fields: [[strings.ways.SECOND_PASSWORD, 'password']],
     main: [strings.signIn, (answer) => use({ answer })],
     others: [
@@ -269,15 +280,15 @@ function LinkingCode() {
     const wait = async () => {
       const { challenge } = await httpCall('SignIn.UseLink', { installation: installation() });
       for (let n = 0; shown; n++) {
-        const next = await finish({ proof: { challenge } }).catch((no: KithError) => {
-          if (no.retryable) return link.value;
-          throw no;
+        const next = await finish({ proof: { challenge } }).catch((error: KithError) => {
+          if (error.retryable) return link.value;
+          throw error;
         });
         if (n % drawEach === 0 && next) link.value = next;
         await new Promise((resolve) => setTimeout(resolve, askEvery));
       }
     };
-    wait().catch((no) => shown && failed(no));
+    wait().catch((error) => shown && failed(error));
     return () => {
       shown = false;
     };

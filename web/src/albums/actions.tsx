@@ -73,7 +73,12 @@ function Form({
         </label>
         {!page && (
           <ul class="rows">
-            <Switch name={strings.shared} hint={strings.sharedSays} on={shared} set={(on) => set({ shared: on })} />
+            <Switch
+              name={strings.shared}
+              hint={strings.sharedDescription}
+              on={shared}
+              set={(on) => set({ shared: on })}
+            />
           </ul>
         )}
         {readers && (
@@ -143,10 +148,10 @@ export async function add({ conversation_id, seq, items = 0, by, on_web }: Album
 }
 
 /** agree shows a confirmation dialog like `confirm`, but styled for a non-destructive action. */
-const agree = (title: string, says: string, action: string, act: () => void) =>
+const agree = (title: string, description: string, action: string, act: () => void) =>
   openSheet(() => (
     <Sheet title={title}>
-      <p class="soft pad">{says}</p>
+      <p class="soft pad">{description}</p>
       <footer class="form-actions">
         <button class="button" onClick={closeSheet}>
           {t.cancel}
@@ -215,7 +220,12 @@ function ItemActions({ album, of }: { album: Album; of: AlbumItemView }) {
         })}
       {of.may_remove
         ? action('bin', strings.remove, () =>
-            confirm(strings.removeAsk, strings.removeSays, strings.remove, () => void enqueue('Albums.Remove', which)),
+            confirm(
+              strings.removeAsk,
+              strings.removeDescription,
+              strings.remove,
+              () => void enqueue('Albums.Remove', which),
+            ),
           )
         : action('eye', strings.requestRemoval, () =>
             agree(strings.removalTitle, strings.removalHint, strings.removalButton, requestRemoval),

@@ -162,7 +162,7 @@ function Uploads({ album }: { album: Album }) {
     <p class="notice" role="status">
       <Icon name="clock" />
       <span class="grow">
-        {strings.items(all.length)} · {uploadProgress(all[0]!).says}
+        {strings.items(all.length)} · {uploadProgress(all[0]!).description}
       </span>
       <button
         class="button little"

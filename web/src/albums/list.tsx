@@ -57,7 +57,7 @@ export function Albums({ conversation, rights }: { conversation: number; rights:
   if (!list) return null;
   if (!list.items.length && !list.page.cursor)
     return (
-      <EmptyState icon="photo" title={strings.noAlbums} says={strings.noAlbumsSays}>
+      <EmptyState icon="photo" title={strings.noAlbums} description={strings.noAlbumsDescription}>
         {create}
       </EmptyState>
     );

@@ -54,9 +54,9 @@ async function getToken(): Promise<string> {
   };
   return !canRefreshToken()
     ? end(codeExpired)
-    : refreshToken().catch((no: KithError) => {
-        if (no.code !== 'unauthorized') throw no;
-        return end(no.reason === 'session_mismatch' ? codeExpired : codeSignedOut); // A mismatch erases no keys.
+    : refreshToken().catch((error: KithError) => {
+        if (error.code !== 'unauthorized') throw error;
+        return end(error.reason === 'session_mismatch' ? codeExpired : codeSignedOut); // A mismatch erases no keys.
       });
 }
 

@@ -142,7 +142,7 @@ export async function signOutDevice() {
     .then(dropCookie)
     .then(
       () => true,
-      (no: KithError) => no.code === 'unauthorized',
+      (error: KithError) => error.code === 'unauthorized',
     );
   if (!(await Promise.race([told, new Promise((resolve) => setTimeout(resolve, signOutTimeout))])) && cookie)
     delete sharedStorage[secret];

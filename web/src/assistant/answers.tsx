@@ -47,7 +47,7 @@ export function OpenAnswers({ dialog: d, rows }: { dialog: Dialog; rows: readonl
           answer={{ ...a, asker: a.asker ?? rows.find((m) => m.seq === a.question)?.by }}
         />
       ))}
-      {to && <Lazy load={() => import('./group.tsx')} what="MentionNotice" props={{ dialog: d, id: to }} quiet />}
+      {to && <Lazy load={() => import('./group.tsx')} name="MentionNotice" props={{ dialog: d, id: to }} quiet />}
     </>
   );
 }
@@ -225,8 +225,8 @@ function useWhole(conversation_id: number, seq: number, begins: string, seen?: s
         more = Boolean(part.more && part.text);
       }
       whole.value = all;
-    } catch (no) {
-      lastError.value = (no as Error).message;
+    } catch (error) {
+      lastError.value = (error as Error).message;
     }
   };
   useEffect(() => {

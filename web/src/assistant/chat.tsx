@@ -42,8 +42,8 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
   useEffect(() => {
     if (d) markUnread(d, false);
     else if (a && agreed && connected.value)
-      openAssistantChat(id).catch((no: Error) => {
-        lastError.value = no.message;
+      openAssistantChat(id).catch((error: Error) => {
+        lastError.value = error.message;
       });
   }, [Boolean(a), Boolean(d), agreed, connected.value]);
   const conversation = d?.conversation_id ?? 0;
@@ -138,7 +138,7 @@ function GrantsButton({ assistant: a }: { assistant: AssistantItem }) {
 const askAfresh = (conversation_id: number) =>
   confirm(
     strings.afreshAsk,
-    strings.afreshSays,
+    strings.afreshDescription,
     strings.afresh,
     () => void enqueue('Directs.Clear', { conversation_id }),
   );

@@ -45,8 +45,8 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
         catalog.refresh();
         done?.();
       }
-    } catch (no) {
-      refused.value = (no as KithError).message;
+    } catch (error) {
+      refused.value = (error as KithError).message;
     }
     busy.value = false;
   };

@@ -25,11 +25,11 @@ import { strings } from './strings.ts';
 
 const grants = userResource<readonly Grant[]>({
   key: 'grants',
-  first: [],
+  initial: [],
   events: ['GrantsChanged', 'ConsentWithdrawn'],
-  ask: async (call) => (await call('Assistants.Grants', {})).grants ?? [],
-  after: (there, { method, request }) =>
-    method === 'Assistants.Revoke' ? there.filter((g) => g.id !== request.id) : there,
+  fetcher: async (call) => (await call('Assistants.Grants', {})).grants ?? [],
+  apply: (existing, { method, request }) =>
+    method === 'Assistants.Revoke' ? existing.filter((g) => g.id !== request.id) : existing,
 });
 
 const [hour, day] = [3600, 86_400];
@@ -53,7 +53,7 @@ export function useGrants(assistant?: string): Grant[] {
 const grant = (request: GrantRequest) => call('Assistants.Grant', request).then(grants.refresh);
 
 /** revoke uses the outbox, so that a grant revoked offline is removed on reconnect. */
-export const revoke = ({ id }: Grant) => void grants.does('Assistants.Revoke', { id }).catch(() => {}); // The outbox reports the error.
+export const revoke = ({ id }: Grant) => void grants.mutate('Assistants.Revoke', { id }).catch(() => {}); // The outbox reports the error.
 
 export const expiryLabel = (g: Grant) => (g.once ? strings.nextQuestion : strings.until(formatFutureTime(g.until!)));
 export const rangeLabel = ({ since, before }: Grant) =>
@@ -160,24 +160,24 @@ function PersonalGrant({
   given?: Grant;
   allowed: boolean;
 }) {
-  const asked = useSignal(false);
+  const requested = useSignal(false);
   useEffect(() => {
-    asked.value = false;
+    requested.value = false;
   }, [given?.id]);
   const give = async () => {
-    asked.value = true;
+    requested.value = true;
     try {
       const place = scope === 'AREA' ? await area() : {};
       /** The user may have turned the switch off while waiting for geolocation. */
-      if (asked.value) await grant({ assistant, scope, seconds: day, ...place });
-    } catch (no) {
-      lastError.value = no instanceof Error ? no.message : strings.noFix;
-      asked.value = false;
+      if (requested.value) await grant({ assistant, scope, seconds: day, ...place });
+    } catch (error) {
+      lastError.value = error instanceof Error ? error.message : strings.noFix;
+      requested.value = false;
     }
   };
   const turn = () => {
     if (given) revoke(given);
-    else if (asked.value) asked.value = false;
+    else if (requested.value) requested.value = false;
     else void give();
   };
   return (
@@ -185,7 +185,7 @@ function PersonalGrant({
       icon={aboutMe[scope]}
       name={strings.scopes[scope]}
       hint={given ? expiryLabel(given) : strings.personal[scope]}
-      on={Boolean(given) || asked.value}
+      on={Boolean(given) || requested.value}
       disabled={!given && !allowed}
       turn={turn}
     />
@@ -213,8 +213,8 @@ export const grantSheet =
         conversation_id: chosen.value,
         since,
         seconds: seconds.value,
-      }).then(then, (no: Error) => {
-        refused.value = no.message;
+      }).then(then, (error: Error) => {
+        refused.value = error.message;
       });
     };
     return (
@@ -268,8 +268,8 @@ export const grantSheet =
   };
 
 function Chats({ chosen, choose }: { chosen: number; choose: (id: number) => void }) {
-  const sought = useSignal('');
-  const words = wordsOf(sought.value);
+  const query = useSignal('');
+  const words = wordsOf(query.value);
   const shown = [...chats.value, ...tribes.value, ...archived.value].filter(
     (d) => !isAssistant(d.peer) && !d.info?.protected && !isEncrypted(d.conversation_id) && hasAll(titleOf(d), words),
   );
@@ -282,9 +282,9 @@ function Chats({ chosen, choose }: { chosen: number; choose: (id: number) => voi
           autofocus
           placeholder={strings.findChat}
           aria-label={strings.findChat}
-          value={sought.value}
+          value={query.value}
           onInput={(e) => {
-            sought.value = e.currentTarget.value;
+            query.value = e.currentTarget.value;
           }}
           onKeyDown={(e) => focusList(e, e.key === 'Enter')}
         />

@@ -47,7 +47,7 @@ export function MentionNotice({ dialog: d, id }: { dialog: Dialog; id: string })
   const given = useGrants(id).find((g) => g.conversation_id === d.conversation_id);
   if (!a) return null;
   const name = a.name ?? '';
-  const [says, action, act] = !catalog.value?.agreed
+  const [description, action, act] = !catalog.value?.agreed
     ? [strings.agreeFirst(name), strings.seeWhat, () => askConsent()]
     : given
       ? [
@@ -63,7 +63,7 @@ export function MentionNotice({ dialog: d, id }: { dialog: Dialog; id: string })
   return (
     <li class="mention-notice small">
       <Icon name="ask" small />
-      <span class="grow">{says}</span>
+      <span class="grow">{description}</span>
       {action && (
         <button class="button little" onClick={act}>
           {action}

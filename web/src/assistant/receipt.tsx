@@ -54,10 +54,10 @@ const quoted = 12;
 const stayed = (r: AnswerReceipt) => r.local && !r.reviewers;
 
 /**
- * whither describes who received the data. A moderation service may have received the question even if no
+ * destinationLabel describes who received the data. A moderation service may have received the question even if no
  * model did.
  */
-const whither = ({ fields, local, provider = '', reviewers }: AnswerReceipt) =>
+const destinationLabel = ({ fields, local, provider = '', reviewers }: AnswerReceipt) =>
   [fields && (local ? strings.stayed : strings.wentTo(provider)), reviewers && strings.checkedBy(reviewers.join(', '))]
     .filter(Boolean)
     .join(' ');
@@ -84,7 +84,7 @@ export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: rea
           <span>
             {sources.length ? strings.wereRead(sources.length) : strings.noneRead}{' '}
             {left_out ? `${strings.leftOut(left_out)} ` : ''}
-            {whither(receipt)}{' '}
+            {destinationLabel(receipt)}{' '}
             {fields && (
               <button
                 tabIndex={-1}
@@ -168,7 +168,7 @@ function ReceiptDetails({ receipt }: { receipt: AnswerReceipt }) {
       <div class="scroll receipt-details" tabIndex={0}>
         <p class={stayed(receipt) ? 'data-destination processed-locally' : 'data-destination'}>
           <Icon name={stayed(receipt) ? 'shield' : 'share'} />
-          <RowLabel name={whither(receipt)} hint={`${strings.model}: ${model}`} />
+          <RowLabel name={destinationLabel(receipt)} hint={`${strings.model}: ${model}`} />
         </p>
         <h3>{strings.wasShown}</h3>
         <ul class="points">

@@ -37,7 +37,7 @@ export function AskSection() {
                     <b class="name truncate">{strings.overview}</b>
                   </span>
                   <span>
-                    <span class="subtitle truncate">{strings.overviewSays}</span>
+                    <span class="subtitle truncate">{strings.overviewDescription}</span>
                   </span>
                 </span>
               </a>
@@ -48,7 +48,7 @@ export function AskSection() {
                 key={a.user_id}
                 id={a.user_id!}
                 name={a.name ?? ''}
-                says={a.about || a.model}
+                description={a.about || a.model}
                 here={who === a.user_id}
               />
             ))}
@@ -56,7 +56,7 @@ export function AskSection() {
         </section>
       )}
       {talks ? (
-        <Lazy key={who} load={() => import('./chat.tsx')} what="AssistantChat" props={{ id: who, up: toAsk() }} />
+        <Lazy key={who} load={() => import('./chat.tsx')} name="AssistantChat" props={{ id: who, up: toAsk() }} />
       ) : (
         <section class="main-pane" aria-label={strings.overview}>
           <header class="bar">
@@ -76,7 +76,7 @@ export function AskSection() {
   );
 }
 
-function Row({ id, name, says, here }: { id: string; name: string; says?: string; here: boolean }) {
+function Row({ id, name, description, here }: { id: string; name: string; description?: string; here: boolean }) {
   const unread = directWith(id)?.state?.unread ?? 0;
   return (
     <li>
@@ -90,7 +90,7 @@ function Row({ id, name, says, here }: { id: string; name: string; says?: string
           </span>
           <span>
             <span class="subtitle truncate" dir="auto">
-              {says}
+              {description}
             </span>
             {unread > 0 && (
               <span class="badge">

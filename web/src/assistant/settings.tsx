@@ -15,14 +15,14 @@ import { strings } from './strings.ts';
 
 export function AssistantSettings() {
   const [asking, keeping] = [purpose, improvementPurpose].map((p) => consents.value.find((c) => c.purpose === p));
-  const withdraw = (purpose: string) => void consents.does('Consents.Withdraw', { purpose }).catch(() => {}); // The outbox reports the error.
+  const withdraw = (purpose: string) => void consents.mutate('Consents.Withdraw', { purpose }).catch(() => {}); // The outbox reports the error.
   const keep = () =>
-    void consents.does('Consents.Give', { purpose: improvementPurpose, version: keeping?.version }).catch(() => {});
+    void consents.mutate('Consents.Give', { purpose: improvementPurpose, version: keeping?.version }).catch(() => {});
   return (
     <>
       <Rows>
         {asking?.given ? (
-          <Switch name={strings.mayAsk} hint={strings.mayAskSays} on set={() => withdraw(purpose)} />
+          <Switch name={strings.mayAsk} hint={strings.mayAskDescription} on set={() => withdraw(purpose)} />
         ) : (
           <li>
             <button class="wide" aria-haspopup="dialog" onClick={() => askConsent()}>
@@ -33,7 +33,7 @@ export function AssistantSettings() {
         )}
         <Switch
           name={strings.keepTexts}
-          hint={strings.keepTextsSays}
+          hint={strings.keepTextsDescription}
           on={keeping && Boolean(keeping.given)}
           set={(on) => (on ? keep() : withdraw(improvementPurpose))}
         />
@@ -51,7 +51,7 @@ function UsageLog() {
       const { uses = [], cursor: next } = await call('Assistants.Usage', { cursor });
       return { items: uses, cursor: next };
     },
-    (there, more) => [...there, ...more],
+    (existing, more) => [...existing, ...more],
   );
   return (
     <>

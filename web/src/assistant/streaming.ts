@@ -30,8 +30,8 @@ export function useStreamingAnswers(conversation: number): readonly PartialAnswe
 
 /** stop cancels an answer. It bypasses the outbox, because the answer would be finished before a retry. */
 export const stop = (conversation_id: number, question: number) =>
-  void call('Assistants.Stop', { conversation_id, question }).catch((no: Error) => {
-    lastError.value = no.message;
+  void call('Assistants.Stop', { conversation_id, question }).catch((error: Error) => {
+    lastError.value = error.message;
   });
 
 /** AnswerTracker keeps a conversation's streaming answers up to date, with at most one request in flight. */

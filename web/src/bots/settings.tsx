@@ -62,7 +62,7 @@ function BotPage({ bot, back }: { bot: BotInfo; back: () => void }) {
     );
   const remove = () =>
     confirm(strings.deleteQuestion, strings.deleteHint, strings.deleteBot, () =>
-      ownBots.does('Bots.Delete', { bot_id }).catch(showError),
+      ownBots.mutate('Bots.Delete', { bot_id }).catch(showError),
     );
   return (
     <>

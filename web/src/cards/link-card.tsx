@@ -36,7 +36,7 @@ export function LinkCard({ link = {}, conversation, seq, tabStop }: Props) {
       </span>
       {media?.ref?.startsWith('kith-') && (
         <span class={wide ? 'link-image full' : 'link-image'}>
-          <Lazy load={image} what="LinkImage" props={{ place, blur, wide }} quiet />
+          <Lazy load={image} name="LinkImage" props={{ place, blur, wide }} quiet />
         </span>
       )}
     </a>

@@ -8,9 +8,9 @@ import { strings } from './strings.ts';
 
 const settings = userResource<PreviewSettingsResponse>({
   key: 'previews',
-  first: {},
-  ask: (call) => call('Previews.Settings', {}),
-  after: (old, { method, request }) => (method === 'Previews.SetEnabled' ? { ...old, enabled: request.enabled } : old),
+  initial: {},
+  fetcher: (call) => call('Previews.Settings', {}),
+  apply: (old, { method, request }) => (method === 'Previews.SetEnabled' ? { ...old, enabled: request.enabled } : old),
   events: [],
 });
 
@@ -22,7 +22,7 @@ export function PreviewSetting() {
       name={strings.linkPreviews}
       hint={strings.linkPreviewsHint}
       on={Boolean(settings.value.enabled)}
-      set={(enabled) => void settings.does('Previews.SetEnabled', { enabled }).catch(() => {})}
+      set={(enabled) => void settings.mutate('Previews.SetEnabled', { enabled }).catch(() => {})}
     />
   );
 }

@@ -24,14 +24,14 @@ function send(conversation_id: number, contact: Contact) {
 
 function ShareUsers({ conversation }: { conversation: number }) {
   const chosen = useSignal<readonly string[]>([]);
-  const sought = useSignal('');
+  const query = useSignal('');
   // The card omits the sender's private name for the user, and the phone number, which has its own audience.
   const done = () => {
     for (const user_id of chosen.value) send(conversation, { user_id, name: ownName(person(user_id)) });
   };
   return (
     <Sheet title={strings.shareContact}>
-      <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrUsername} done={done} />
+      <PeoplePicker chosen={chosen} sought={query} hint={t.nameOrUsername} done={done} />
       <footer class="form-actions">
         <button class="button" onClick={() => openSheet(() => <ShareNumber conversation={conversation} />)}>
           {strings.enterNumber}

@@ -63,7 +63,7 @@ export function EvidenceContent({ evidence: { content = {}, sent_at = 0 }, caseI
         </div>
       )}
       {content.shared_post && (
-        <Lazy load={() => import('../tribes/shared-post.tsx')} what="SharedPost" props={content.shared_post} quiet />
+        <Lazy load={() => import('../tribes/shared-post.tsx')} name="SharedPost" props={content.shared_post} quiet />
       )}
     </div>
   );

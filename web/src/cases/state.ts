@@ -6,10 +6,10 @@ import { userResource } from '../store/resource.ts';
 
 export const ownCases = userResource<readonly OwnCase[]>({
   key: 'cases',
-  first: [],
+  initial: [],
   events: ['CaseUpdated'],
-  ask: async (call) => (await call('Cases.Mine', {})).cases ?? [],
-  after: (there) => there,
+  fetcher: async (call) => (await call('Cases.Mine', {})).cases ?? [],
+  apply: (existing) => existing,
 });
 
 export const unreadCases = computed(() => ownCases.value.filter((c) => c.unread).length);
@@ -17,9 +17,9 @@ export const unreadCases = computed(() => ownCases.value.filter((c) => c.unread)
 /** staffRoles is ['LOCKED'] for staff who must first turn on two-step verification. */
 export const staffRoles = userResource<readonly (StaffMemberRole | 'LOCKED')[]>({
   key: 'roles',
-  first: [],
+  initial: [],
   events: ['StaffRolesChanged', 'CredentialsChanged'],
-  ask: (call) =>
+  fetcher: (call) =>
     call('Staff.Roles', {}).then((r) => (r.second_factor_required ? ['LOCKED' as const] : (r.roles ?? []))),
-  after: (there) => there,
+  apply: (existing) => existing,
 });

@@ -15,15 +15,15 @@ import { toMessage, affectsMessages, quoteAuthor } from './quotes.ts';
 import { strings } from './strings.ts';
 
 /** Limits per search. In a long history the server may return short pages, so several may be needed. */
-const most = { messages: 50, pages: 4 };
+const max = { messages: 50, pages: 4 };
 /** The number of messages shown per author before the list is expanded. */
 const firstFew = 3;
 
 async function find(words: string) {
   const found: FoundMessage[] = [];
   let [cursor, forgiven, unindexed] = ['', false, false];
-  for (let pages = 0; pages < most.pages && found.length < most.messages && (cursor || !pages); pages++) {
-    const page = await call('Search.Messages', { filter: { words }, cursor, limit: most.messages - found.length });
+  for (let pages = 0; pages < max.pages && found.length < max.messages && (cursor || !pages); pages++) {
+    const page = await call('Search.Messages', { filter: { words }, cursor, limit: max.messages - found.length });
     found.push(...(page.found ?? []));
     [cursor, forgiven, unindexed] = [
       page.cursor ?? '',

@@ -19,14 +19,14 @@ import { ResultsByAuthor } from './by-author.tsx';
 import { strings } from './strings.ts';
 
 /** The search query. It outlives the component so that Back restores the results, but is never persisted. */
-const sought = signal('');
+const query = signal('');
 
 export default function Overview() {
-  const typed = useSignal(sought.peek());
+  const typed = useSignal(query.peek());
   const field = useRef<HTMLInputElement>(null);
   const seek = (words: string) => {
     typed.value = words;
-    sought.value = words.trim();
+    query.value = words.trim();
     field.current?.scrollIntoView({ block: 'center' });
   };
   if (!connected.value)
@@ -60,7 +60,7 @@ export default function Overview() {
               placeholder={strings.whoSaid}
               value={typed.value}
               onInput={(e) => {
-                if (!(typed.value = e.currentTarget.value)) sought.value = '';
+                if (!(typed.value = e.currentTarget.value)) query.value = '';
               }}
             />
           </label>
@@ -68,7 +68,7 @@ export default function Overview() {
             {strings.find}
           </button>
         </form>
-        {sought.value && <ResultsByAuthor key={sought.value} words={sought.value} />}
+        {query.value && <ResultsByAuthor key={query.value} words={query.value} />}
       </section>
       <section aria-label={t.whatMissed}>
         <h2>{t.whatMissed}</h2>
@@ -112,7 +112,7 @@ function AllChats({ seek }: { seek: (word: string) => void }) {
       <div class="card empty-state">
         <Icon name="check" />
         <h3>{strings.caughtUp}</h3>
-        <p class="small soft">{strings.caughtUpSays}</p>
+        <p class="small soft">{strings.caughtUpDescription}</p>
       </div>
     );
   return (

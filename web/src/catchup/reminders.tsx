@@ -54,7 +54,7 @@ export function Reminders() {
 function Row({ item }: { item: ReminderItem }) {
   const { quote, at = 0, due } = item;
   const d = quote && dialog(quote.parent_id ?? quote.conversation_id!);
-  const says = (
+  const description = (
     <span class="grow">
       <span class="byline small">
         <b class={due ? 'foryou' : undefined}>{due ? formatDateTime(at) : formatFutureTime(at)}</b>
@@ -71,7 +71,7 @@ function Row({ item }: { item: ReminderItem }) {
   );
   return (
     <li>
-      {quote ? <a href={toMessage(quote)}>{says}</a> : says}
+      {quote ? <a href={toMessage(quote)}>{description}</a> : description}
       <span class="tools">
         {quote && (
           <button

@@ -36,8 +36,8 @@ export async function askAbout(grant: GrantScope, question: string) {
       { conversation_id, content: { text: { text: question } } },
       { afterSeq: lastSeq(log(conversation_id).value) ?? 0 },
     );
-  } catch (no) {
-    lastError.value = (no as KithError).message;
+  } catch (error) {
+    lastError.value = (error as KithError).message;
   } finally {
     asking = false;
   }

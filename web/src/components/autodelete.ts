@@ -16,18 +16,18 @@ const keyOf = (conversation: number) => `timer:${conversation}`;
  */
 export function useAutoDelete(conversation_id: number) {
   const seconds = autoDelete(conversation_id);
-  const least = shortestAutoDelete(conversation_id);
+  const min = shortestAutoDelete(conversation_id);
   useEffect(() => {
     const key = keyOf(conversation_id);
     if (seconds.value === undefined) {
       return void load<number[]>(key).then((kept) => {
         seconds.value ??= kept.get(key)?.[0];
-        least.value ??= kept.get(key)?.[1];
+        min.value ??= kept.get(key)?.[1];
       });
     }
-    if (seconds.value) least.value = Math.min(seconds.value, least.value ?? Infinity);
-    void save(key, least.value && [seconds.value, least.value]);
-  }, [conversation_id, seconds.value, least.value]);
+    if (seconds.value) min.value = Math.min(seconds.value, min.value ?? Infinity);
+    void save(key, min.value && [seconds.value, min.value]);
+  }, [conversation_id, seconds.value, min.value]);
   useEffect(() => {
     if (!connected.value) return;
     const ask = () =>

@@ -18,9 +18,9 @@ interface ChatChecklistProps {
 
 /** ChatChecklist is a searchable form for selecting chats. */
 export function ChatChecklist({ among, initial, action, done }: ChatChecklistProps) {
-  const sought = useSignal('');
+  const query = useSignal('');
   const to = useSignal(initial ?? []);
-  const words = wordsOf(sought.value);
+  const words = wordsOf(query.value);
   const shown = among.filter((d) => hasAll(titleOf(d), words));
   const toggle = (id: number) => {
     to.value = to.value.includes(id) ? to.value.filter((n) => n !== id) : [...to.value, id];
@@ -30,7 +30,7 @@ export function ChatChecklist({ among, initial, action, done }: ChatChecklistPro
     if (e.key !== 'Enter' || !words.length) return; // Enter selects the first match, or submits if the field is empty.
     e.preventDefault();
     if (shown[0]) toggle(shown[0].conversation_id!);
-    sought.value = '';
+    query.value = '';
   };
   const submit = (e: Event) => {
     e.preventDefault();
@@ -45,9 +45,9 @@ export function ChatChecklist({ among, initial, action, done }: ChatChecklistPro
           autofocus
           placeholder={t.search}
           aria-label={t.searchChats}
-          value={sought.value}
+          value={query.value}
           onInput={(e) => {
-            sought.value = e.currentTarget.value;
+            query.value = e.currentTarget.value;
           }}
           onKeyDown={keys}
         />

@@ -18,7 +18,7 @@ export const MuteSettings = ({ dialog: d, hint }: { dialog: Dialog; hint?: strin
     {d.info?.large && !isMuted(d) && (
       <Lazy
         load={() => import('../push/notify-all.tsx')}
-        what="NotifyAllSwitch"
+        name="NotifyAllSwitch"
         props={{ conversation_id: d.conversation_id! }}
         quiet
       />

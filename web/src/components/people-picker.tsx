@@ -41,13 +41,13 @@ export const peoplePickerSheet =
   ({ title, action, done, back, ...limits }: PickerOptions) =>
   () => {
     const chosen = useSignal<readonly string[]>([]);
-    const sought = useSignal('');
+    const query = useSignal('');
     const end = () => {
       if (chosen.value.length) done(chosen.value);
     };
     return (
       <Sheet title={title}>
-        <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} {...limits} />
+        <PeoplePicker chosen={chosen} sought={query} hint={t.nameOrUsername} done={end} {...limits} />
         <footer class="form-actions">
           {back && (
             <button class="button" onClick={() => openSheet(back)}>
@@ -156,21 +156,21 @@ function PersonRow({ id, on, toggle }: { id: string; on: boolean; toggle: (id: s
 }
 
 /** useFound looks up users by exact username or user ID, with debouncing. */
-function useFound(sought: string): readonly string[] {
+function useFound(query: string): readonly string[] {
   const found = useSignal<readonly string[]>([]);
   useEffect(() => {
-    const name = sought.trim().replace(/^@/, '');
+    const name = query.trim().replace(/^@/, '');
     found.value = [];
     if (!name || /[\s:]/.test(name)) return;
     let late = false;
     const timer = setTimeout(async () => {
-      const [named, there] = await Promise.allSettled([
+      const [named, existing] = await Promise.allSettled([
         call('Profiles.Find', { username: name }),
         call('People.Get', { user_ids: [name] }),
       ]);
       const ids = [
         named.status === 'fulfilled' && named.value.user_id,
-        ...(there.status === 'fulfilled' ? (there.value.people ?? []) : []).map((p) => !p.gone && p.user_id),
+        ...(existing.status === 'fulfilled' ? (existing.value.people ?? []) : []).map((p) => !p.gone && p.user_id),
       ];
       if (!late) found.value = ids.filter((id) => typeof id === 'string');
     }, debounceMs);
@@ -178,7 +178,7 @@ function useFound(sought: string): readonly string[] {
       late = true;
       clearTimeout(timer);
     };
-  }, [sought]);
+  }, [query]);
   return found.value;
 }
 

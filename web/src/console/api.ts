@@ -53,8 +53,8 @@ export async function signIn() {
     if (key && key !== storage.link)
       Object.assign(storage, { link: key }, await send('POST', '/console/session', {}, key));
     signInError.value = storage.session ? undefined : '';
-  } catch (no) {
-    signInError.value = (no as Error).message;
+  } catch (error) {
+    signInError.value = (error as Error).message;
   }
 }
 
@@ -102,7 +102,7 @@ export function useQuery<T>(
             answer = a;
             show();
           },
-          (no: Error) => show(no.message),
+          (error: Error) => show(error.message),
         );
         clearTimeout(late);
       }

@@ -25,8 +25,8 @@ export function AuditLog() {
   return (
     <Page
       title="Audit log"
-      says="What staff and operators did in this tenant, newest first. To search or verify the log, use kith audit."
-      asked={useQuery<{ entries: Entry[]; cursor?: string }>('audit', { tenant: tenant.value, cursor }, noPolling)}
+      description="What staff and operators did in this tenant, newest first. To search or verify the log, use kith audit."
+      query={useQuery<{ entries: Entry[]; cursor?: string }>('audit', { tenant: tenant.value, cursor }, noPolling)}
     >
       {(page) => (
         <>

@@ -25,12 +25,12 @@ const results: Record<RelayResult, [label: string, advice: string]> = {
 const protocolOf = (url: string) => (url.startsWith('turns:') ? 'TLS' : url.endsWith('=tcp') ? 'TCP' : 'UDP');
 
 export function Calls() {
-  const asked = useQuery<RelayStatus>('calls', { tenant: tenant.value }, noPolling);
+  const query = useQuery<RelayStatus>('calls', { tenant: tenant.value }, noPolling);
   return (
     <Page
       title="Calls"
-      says="The relay carries calls between devices that can’t connect directly or that hide their IP addresses. In a cluster, check each node in its own console."
-      asked={asked}
+      description="The relay carries calls between devices that can’t connect directly or that hide their IP addresses. In a cluster, check each node in its own console."
+      query={query}
     >
       {(status) => (
         <>
@@ -50,7 +50,7 @@ export function Calls() {
           <Card
             title="Reachability from this browser"
             beside={
-              <button class="button little" onClick={asked.again}>
+              <button class="button little" onClick={query.again}>
                 Check again
               </button>
             }

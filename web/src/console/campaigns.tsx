@@ -62,7 +62,7 @@ export function Campaigns() {
   return (
     <Page
       title="Campaigns"
-      says={query.answer && summary}
+      description={query.answer && summary}
       tools={
         min_subscribers && (
           <button class="button little main" onClick={showDialog(true)}>
@@ -70,7 +70,7 @@ export function Campaigns() {
           </button>
         )
       }
-      asked={query}
+      query={query}
     >
       {({ items = [] }) => (
         <>
@@ -100,7 +100,7 @@ export function Campaign({ id }: { id: string }) {
   const item = list.answer?.items?.find((one) => one.id === Number(id));
   const formatCount = (n?: number) => n?.toLocaleString('en-US') ?? `Under ${stats.answer?.min_count}`;
   return (
-    <Page title={item?.campaign.advertiser ?? 'Campaign'} says={item?.campaign.text} asked={stats}>
+    <Page title={item?.campaign.advertiser ?? 'Campaign'} description={item?.campaign.text} query={stats}>
       {({ days = [] }) => (
         <>
           {item && <Details item={item} />}
@@ -155,9 +155,9 @@ function Actions({ item, reload }: { item: CampaignItem; reload: () => void }) {
   const confirmDelete = () => {
     confirmation.value = {
       title: 'Delete this campaign?',
-      says: 'Its daily counts are deleted too.',
+      description: 'Its daily counts are deleted too.',
       button: 'Delete',
-      does: () => runAction('campaigns/delete', target, 'Deleted.').then(() => location.assign('#/campaigns')),
+      perform: () => runAction('campaigns/delete', target, 'Deleted.').then(() => location.assign('#/campaigns')),
     };
   };
   return (

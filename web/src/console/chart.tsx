@@ -33,8 +33,8 @@ export function Chart({ past, until }: { past: MetricHistory; until: string }) {
     return () => sizes.disconnect();
   }, []);
   const [to, width] = [Date.parse(until), full.value - 2 * side];
-  const least = (to - Date.parse(past.from)) / 10; // Zoom in up to 10x if the history is short.
-  const from = Math.min(to - least, ...[...past.points, ...past.marks].map((p) => Date.parse(p.at)));
+  const min = (to - Date.parse(past.from)) / 10; // Zoom in up to 10x if the history is short.
+  const from = Math.min(to - min, ...[...past.points, ...past.marks].map((p) => Date.parse(p.at)));
   const x = (at: number | string) => ((new Date(at).getTime() - from) / (to - from)) * width;
   const [rate, time] = (['messages_per_second', 'send_ms'] as const).map((figure) => {
     const step = roundStep(highest(past, figure) / 3);

@@ -147,8 +147,8 @@ const Gateways = ({ rows }: { rows: Gateway[] }) => (
 export const Cluster = () => (
   <Page
     title="Cluster"
-    says="Every node stores all data of its replica set. A set is available while a majority of its voters are up."
-    asked={useQuery<Status>('cluster', undefined, () => 1000)}
+    description="Every node stores all data of its replica set. A set is available while a majority of its voters are up."
+    query={useQuery<Status>('cluster', undefined, () => 1000)}
   >
     {({ node, sets, gateways, gateway_invitations, spare, verdict }) =>
       sets.length ? (

@@ -9,15 +9,15 @@ import { formatTime, report, type Report } from './metrics.ts';
 
 interface PageProps<T> {
   title: string;
-  says?: ComponentChildren;
+  description?: ComponentChildren;
   tools?: ComponentChildren;
-  asked: Query<T>;
+  query: Query<T>;
   children: (answer: T) => ComponentChildren;
 }
 
-export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
+export function Page<T>({ title, description, tools, query, children }: PageProps<T>) {
   document.title = `${title} · Kith console`;
-  const command = curl(report.value.server.socket, asked.path, asked.body);
+  const command = curl(report.value.server.socket, query.path, query.body);
   const notices = report.value.notices.filter(
     (n) => location.hash === `#/${n.page}` && (n.tenant ?? tenant.value) === tenant.value,
   );
@@ -42,9 +42,9 @@ export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
           Copy as curl
         </button>
       </header>
-      {says && (
+      {description && (
         <p class="lead">
-          <span>{says}</span>
+          <span>{description}</span>
         </p>
       )}
       {notices.map((n) => (
@@ -53,14 +53,14 @@ export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
           <Notice {...n} />
         </p>
       ))}
-      {asked.failed && (
+      {query.failed && (
         <p class="banner" role="alert">
           <Icon name="warn" />
-          {asked.failed}
-          {asked.answer && ' The data below may be out of date.'}
+          {query.failed}
+          {query.answer && ' The data below may be out of date.'}
         </p>
       )}
-      {asked.answer && children(asked.answer)}
+      {query.answer && children(query.answer)}
     </>
   );
 }
@@ -185,18 +185,18 @@ export function InputForm({
   field,
   optional,
   button,
-  does,
+  perform,
 }: {
   field: string;
   optional?: boolean;
   button: string;
-  does: (text: string) => unknown;
+  perform: (text: string) => unknown;
 }) {
   const [text, busy] = [useSignal(''), useSignal(false)];
   const send = async (e: Event) => {
     e.preventDefault();
     busy.value = true;
-    await does(text.value.trim());
+    await perform(text.value.trim());
     busy.value = false;
   };
   return (
@@ -311,15 +311,15 @@ export function showToast(what: string) {
 export const runAction = (path: string, body: object, done: string) =>
   apiRequest(path, body).then(
     () => showToast(done),
-    (no: Error) => showToast(no.message),
+    (error: Error) => showToast(error.message),
   );
 
 interface Confirmation {
   title: string;
-  says: string;
+  description: string;
   field?: string;
   button: string;
-  does: (text: string) => void;
+  perform: (text: string) => void;
 }
 
 /** The open confirmation dialog, if any. */
@@ -335,7 +335,7 @@ export const Overlays = () => (
   </>
 );
 
-function ConfirmDialog({ title, says, field, button, does }: Confirmation) {
+function ConfirmDialog({ title, description, field, button, perform }: Confirmation) {
   const box = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => box.current!.showModal(), []);
   const close = () => {
@@ -346,8 +346,8 @@ function ConfirmDialog({ title, says, field, button, does }: Confirmation) {
       <header class="bar">
         <h2 class="grow truncate">{title}</h2>
       </header>
-      <form class="form" method="dialog" onSubmit={(e) => does(e.currentTarget.querySelector('input')?.value ?? '')}>
-        <p class="soft">{says}</p>
+      <form class="form" method="dialog" onSubmit={(e) => perform(e.currentTarget.querySelector('input')?.value ?? '')}>
+        <p class="soft">{description}</p>
         {field && (
           <label class="field">
             <input required placeholder={field} aria-label={field} />

@@ -34,19 +34,19 @@ export function Conversations() {
   return (
     <Page
       title="Conversations"
-      says={
+      description={
         <>
           Message content is not shown. <AuditNotice />
         </>
       }
-      asked={useQuery<ResultPage<ConversationInfo>>('conversations', { tenant: tenant.value, after }, noPolling)}
+      query={useQuery<ResultPage<ConversationInfo>>('conversations', { tenant: tenant.value, after }, noPolling)}
     >
       {(page) => (
         <>
           <InputForm
             field="Conversation ID"
             button="Find"
-            does={(id) => {
+            perform={(id) => {
               location.hash = `#/conversations/${encodeURIComponent(id.replace(/^c:/, ''))}`;
             }}
           />
@@ -74,13 +74,13 @@ export function Conversations() {
 
 export function Conversation({ id }: { id: string }) {
   const [after, pages] = usePages();
-  const asked = useQuery<ConversationInfo>(
+  const query = useQuery<ConversationInfo>(
     'conversation',
     { tenant: tenant.value, id: /^\d{1,16}$/.test(id) ? Number(id) : 0, after },
     noPolling,
   );
   return (
-    <Page title={asked.answer?.name ?? `Conversation ${id}`} says={<AuditNotice />} asked={asked}>
+    <Page title={query.answer?.name ?? `Conversation ${id}`} description={<AuditNotice />} query={query}>
       {(c) => (
         <>
           <PropertyList
@@ -133,25 +133,25 @@ export function Live() {
     useSignal(false),
   ];
   const who = useMemo(() => String(Math.random()).slice(2), []);
-  const asked = useQuery<Tail>(
+  const query = useQuery<Tail>(
     'live',
     { tenant: tenant.value, who },
     () => liveEvery,
     ({ after }) => ({ after }),
   );
   useLayoutEffect(() => {
-    seen.value = [...(asked.answer?.events.filter(has).reverse() ?? []), ...seen.value].slice(0, mostEvents);
-    missed.value ||= Boolean(asked.answer?.missed);
-  }, [asked.answer]);
+    seen.value = [...(query.answer?.events.filter(has).reverse() ?? []), ...seen.value].slice(0, mostEvents);
+    missed.value ||= Boolean(query.answer?.missed);
+  }, [query.answer]);
   return (
     <Page
       title="Live events"
-      says={
+      description={
         <>
           Events in real time, without message content. <AuditNotice />
         </>
       }
-      asked={{ ...asked, body: { ...asked.body, after: asked.answer?.after } }}
+      query={{ ...query, body: { ...query.body, after: query.answer?.after } }}
     >
       {() => (
         <>

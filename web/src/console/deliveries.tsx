@@ -32,20 +32,20 @@ const AttemptResult = ({ to: a }: { to: Attempt }) => (
 );
 
 export function Webhooks() {
-  const asked = useQuery<Webhook>('webhooks', { tenant: tenant.value }, often);
+  const query = useQuery<Webhook>('webhooks', { tenant: tenant.value }, often);
   const again = (a?: Attempt) =>
     runAction(
       'webhooks/again',
       { tenant: tenant.value, conversation_id: a?.conversation_id, seq: a?.seq },
       'Sending. The response will appear at the top of the list.',
-    ).then(asked.again);
+    ).then(query.again);
   return (
     <Page
       title="Webhooks"
-      says="Failed deliveries are retried automatically. “Resend” makes one attempt with the same webhook-id. Response bodies are not stored, because they may contain message content."
-      asked={asked}
+      description="Failed deliveries are retried automatically. “Resend” makes one attempt with the same webhook-id. Response bodies are not stored, because they may contain message content."
+      query={query}
       tools={
-        Boolean(asked.answer?.waiting) && (
+        Boolean(query.answer?.waiting) && (
           <button class="button little main" onClick={() => again()}>
             Retry all
           </button>
@@ -110,19 +110,19 @@ interface DeadLetter {
 }
 
 export function DeadLetters() {
-  const asked = useQuery<{ total: number; letters: DeadLetter[] }>('deadletters', undefined, noPolling);
+  const query = useQuery<{ total: number; letters: DeadLetter[] }>('deadletters', undefined, noPolling);
   useEffect(() => {
-    if (asked.answer) asked.again();
+    if (query.answer) query.again();
   }, [report.value.dead_letters > 0]); // Refetch rarely, because the request scans all timers.
   const replay = () =>
-    runAction('deadletters/replay', {}, 'Replay started. Items that fail again will reappear here.').then(asked.again);
+    runAction('deadletters/replay', {}, 'Replay started. Items that fail again will reappear here.').then(query.again);
   return (
     <Page
       title="Dead letters"
-      says="Internal commands and webhook events that could not be delivered. Fix the cause, then replay them."
-      asked={asked}
+      description="Internal commands and webhook events that could not be delivered. Fix the cause, then replay them."
+      query={query}
       tools={
-        Boolean(asked.answer?.total) && (
+        Boolean(query.answer?.total) && (
           <button class="button little main" onClick={replay}>
             Replay all
           </button>
@@ -155,8 +155,8 @@ export function DeadLetters() {
 export const Mailbox = () => (
   <Page
     title="Mailbox"
-    says="A development server doesn’t send email or SMS. Verification codes appear here, newest first."
-    asked={useQuery<{ codes: { at: string; by: string; to: string; code: string }[] }>('mailbox', {}, often)}
+    description="A development server doesn’t send email or SMS. Verification codes appear here, newest first."
+    query={useQuery<{ codes: { at: string; by: string; to: string; code: string }[] }>('mailbox', {}, often)}
   >
     {({ codes }) => (
       <Card>

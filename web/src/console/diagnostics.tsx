@@ -25,9 +25,9 @@ export function Diagnostics() {
   return (
     <Page
       title="Crashes and usage"
-      says="Totals from users who opted in. Days are in UTC."
+      description="Totals from users who opted in. Days are in UTC."
       tools={<Tabs all={periods} now={days} choose={setDays} />}
-      asked={useQuery<{ counts?: DiagnosticCount[] }>('diagnostics', request, noPolling)}
+      query={useQuery<{ counts?: DiagnosticCount[] }>('diagnostics', request, noPolling)}
     >
       {({ counts = [] }) => (
         <>

@@ -26,10 +26,10 @@ interface Status {
 const warnIf = (warn: unknown, text: string) => (warn ? <span class="chip warn">{text}</span> : text);
 
 export function Encryption() {
-  const asked = useQuery<Status>('encryption', {});
-  const check = () => runAction('encryption', { probe: true }, 'Checked the key holders.').then(asked.again);
+  const query = useQuery<Status>('encryption', {});
+  const check = () => runAction('encryption', { probe: true }, 'Checked the key holders.').then(query.again);
   return (
-    <Page title="Encryption at rest" says={asked.answer?.summary} asked={asked}>
+    <Page title="Encryption at rest" description={query.answer?.summary} query={query}>
       {(s) =>
         s.protection === 'none' ? (
           <PropertyList all={{ Protection: warnIf(true, protections.none) }} />

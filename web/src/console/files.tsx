@@ -24,8 +24,8 @@ const megabyte = 1e6;
 /** Files does not poll, because each request scans the tenant's accounts and is audited. */
 export function Files() {
   // If the address names no tenant, the server picks the largest.
-  const asked = useQuery<FileUsage>('files/usage', { tenant: location.search.slice(1) }, noPolling);
-  const largest = asked.answer?.tenant;
+  const query = useQuery<FileUsage>('files/usage', { tenant: location.search.slice(1) }, noPolling);
+  const largest = query.answer?.tenant;
   useEffect(() => {
     if (largest && largest !== tenant.value) location.replace(`?${largest}#/files`);
   }, [largest]);
@@ -35,12 +35,12 @@ export function Files() {
         (removed) => showToast(`Files removed: ${formatNumber(removed.files)} (${formatBytes(removed.bytes)}).`),
         (error: Error) => showToast(error.message),
       )
-      .then(asked.again);
-  const removeButton = (title: string, says: string, which: object) => (
+      .then(query.again);
+  const removeButton = (title: string, description: string, which: object) => (
     <button
       class="button little bad"
       onClick={() => {
-        confirmation.value = { title, says, button: 'Remove', does: () => remove(which) };
+        confirmation.value = { title, description, button: 'Remove', perform: () => remove(which) };
       }}
     >
       Remove
@@ -52,10 +52,10 @@ export function Files() {
       onClick={() => {
         confirmation.value = {
           title: `Remove the ${order} encrypted files?`,
-          says: 'Recipients who haven’t saved these files lose them. This can’t be undone.',
+          description: 'Recipients who haven’t saved these files lose them. This can’t be undone.',
           field: 'Space to free, in MB',
           button: 'Remove',
-          does: (size) => {
+          perform: (size) => {
             if (Number(size) > 0) remove({ encrypted: order, bytes: Math.ceil(Number(size) * megabyte) });
             else showToast('Enter a number, such as 500.');
           },
@@ -68,8 +68,8 @@ export function Files() {
   return (
     <Page
       title="Files"
-      says="The largest consumers of file storage. Sizes include unfinished uploads and encrypted files. Removals are recorded in the audit log."
-      asked={asked}
+      description="The largest consumers of file storage. Sizes include unfinished uploads and encrypted files. Removals are recorded in the audit log."
+      query={query}
     >
       {({ free_bytes, tenants, accounts, evidence_bytes, encrypted_bytes, encrypted }) => (
         <>

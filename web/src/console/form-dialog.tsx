@@ -25,8 +25,8 @@ export function FormDialog({ title, button, destructive, submit, close, children
     try {
       result.value = await submit(Object.fromEntries(fields.map(([name, value]) => [name, String(value).trim()])));
       if (!result.value) box.current?.close();
-    } catch (no) {
-      error.value = (no as Error).message;
+    } catch (err) {
+      error.value = (err as Error).message;
     }
     busy.value = false;
   };

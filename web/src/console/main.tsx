@@ -58,23 +58,23 @@ const places: NavItem[] = [
 const address = signal('');
 
 function Console() {
-  const asked = useQuery<Report>('overview', { span: span.value });
-  if (asked.answer) report.value = asked.answer;
-  if (!report.value) return asked.failed ? <SignIn why={asked.failed} /> : null;
+  const query = useQuery<Report>('overview', { span: span.value });
+  if (query.answer) report.value = query.answer;
+  if (!report.value) return query.failed ? <SignIn why={query.failed} /> : null;
   const { tenants } = report.value.server;
   tenant.value = location.search.slice(1) || tenants[0]!; // The server rejects unknown tenants.
   const [, path, id] = address.value.split('/');
   const place = places.find((p) => p.path === path) ?? places[0]!;
   return (
     <div class="frame console">
-      <Sidebar at={place} silent={Boolean(asked.failed)} />
+      <Sidebar at={place} silent={Boolean(query.failed)} />
       <main class="board scroll" key={`${tenant.value} ${address.value}`}>
         {id && place.One ? (
           <place.One id={new URLSearchParams(`id=${id}`).get('id')!} />
         ) : place.All ? (
           <place.All />
         ) : (
-          <Overview asked={asked} />
+          <Overview query={query} />
         )}
       </main>
       <Overlays />

@@ -13,11 +13,11 @@ export const span = signal('hour');
 /** The number of tables and methods shown by default. */
 const few = 5;
 
-export function Overview({ asked }: { asked: Query<Report> }) {
+export function Overview({ query }: { query: Query<Report> }) {
   return (
     <Page
       title="Overview"
-      asked={{ ...asked, answer: report.value }}
+      query={{ ...query, answer: report.value }}
       tools={
         <Tabs
           all={{ hour: 'Hour', day: 'Day', month: 'Month' }}

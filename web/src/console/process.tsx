@@ -12,7 +12,7 @@ interface Line {
   msg: string;
 }
 
-const trouble: Record<string, string> = { WARN: 'warn', ERROR: 'bad' };
+const problem: Record<string, string> = { WARN: 'warn', ERROR: 'bad' };
 
 const details = ({ time: _time, times: _times, level: _level, msg: _msg, ...more }: Line) =>
   Object.entries(more)
@@ -25,8 +25,8 @@ export function Log() {
   return (
     <Page
       title="Logs"
-      says="The last 1,000 log lines since startup, newest first."
-      asked={useQuery<{ lines: Line[] }>('log', {}, () => 2000)}
+      description="The last 1,000 log lines since startup, newest first."
+      query={useQuery<{ lines: Line[] }>('log', {}, () => 2000)}
     >
       {({ lines }) => (
         <>
@@ -43,11 +43,11 @@ export function Log() {
           <Card>
             <Table
               of="Logs"
-              rows={lines.filter((l) => has(l) && (only === 'all' || trouble[l.level])).reverse()}
+              rows={lines.filter((l) => has(l) && (only === 'all' || problem[l.level])).reverse()}
               none={['file', lines.length ? 'No matching lines.' : 'No logs yet.']}
               columns={[
                 ['Time', (l) => formatTimestamp(l.time)],
-                ['Level', (l) => <span class={`chip ${trouble[l.level] ?? ''}`}>{l.level.toLowerCase()}</span>],
+                ['Level', (l) => <span class={`chip ${problem[l.level] ?? ''}`}>{l.level.toLowerCase()}</span>],
                 [
                   'Message',
                   (l) => (
@@ -83,8 +83,8 @@ export function Configuration() {
   return (
     <Page
       title="Configuration"
-      says="Current settings, with secrets hidden. To change one, edit the configuration file and send SIGHUP to the server. Changes that require a restart are marked."
-      asked={useQuery<{ settings: Setting[] }>('configuration', {})}
+      description="Current settings, with secrets hidden. To change one, edit the configuration file and send SIGHUP to the server. Changes that require a restart are marked."
+      query={useQuery<{ settings: Setting[] }>('configuration', {})}
     >
       {({ settings }) => (
         <>

@@ -80,8 +80,8 @@ export function Storage() {
   return (
     <Page
       title="Storage"
-      says={`Purpose, retention and size of each table. Sizes are uncompressed and cover all tenants. Retention is shown for tenant ${tenant.value}.`}
-      asked={useQuery('storage', { tenant: tenant.value }, whileCounting)}
+      description={`Purpose, retention and size of each table. Sizes are uncompressed and cover all tenants. Retention is shown for tenant ${tenant.value}.`}
+      query={useQuery('storage', { tenant: tenant.value }, whileCounting)}
     >
       {({ counted, at, tables }) => (
         <>
@@ -134,7 +134,7 @@ export function Storage() {
 }
 
 export function Backups() {
-  const asked = useQuery<{
+  const query = useQuery<{
     destination: string;
     schedule: string;
     last?: string;
@@ -154,8 +154,8 @@ export function Backups() {
   return (
     <Page
       title="Backups"
-      says="Backups don’t include the encryption key or the configuration, so save those separately. Named backups never expire."
-      asked={asked}
+      description="Backups don’t include the encryption key or the configuration, so save those separately. Named backups never expire."
+      query={query}
     >
       {({ destination, schedule, last, next, error, total, backups }) => (
         <>
@@ -172,7 +172,7 @@ export function Backups() {
             field="Name (optional)"
             optional
             button="Back up now"
-            does={(to) => runAction('backup', { dir: to }, 'Backup complete.').then(asked.again)}
+            perform={(to) => runAction('backup', { dir: to }, 'Backup complete.').then(query.again)}
           />
           <Card
             title={total > backups.length ? `Latest ${backups.length} of ${formatNumber(total)}` : 'Destination'}

@@ -50,22 +50,22 @@ const State = ({ of: t }: { of: TenantInfo }) =>
 export function Tenants() {
   const [prefix, creating, last] = [useSignal(''), useSignal(false), useSignal<TenantPage | undefined>(undefined)];
   const [after, pages, toFirstPage] = usePages('');
-  const asked = useQuery<TenantPage>('tenants', { prefix: prefix.value, after, limit: pageSize });
-  if (asked.answer) last.value = asked.answer; // Keep the search field mounted while the next result loads.
+  const query = useQuery<TenantPage>('tenants', { prefix: prefix.value, after, limit: pageSize });
+  if (query.answer) last.value = query.answer; // Keep the search field mounted while the next result loads.
   const show = (open: boolean) => () => {
     creating.value = open;
-    asked.again();
+    query.again();
   };
   return (
     <Page
       title="Tenants"
-      says="Each tenant is an isolated app with its own users and settings."
+      description="Each tenant is an isolated app with its own users and settings."
       tools={
         <button class="button little main" onClick={show(true)}>
           New tenant
         </button>
       }
-      asked={{ ...asked, answer: last.value }}
+      query={{ ...query, answer: last.value }}
     >
       {(page) => (
         <>
@@ -108,20 +108,20 @@ export function Tenants() {
 }
 
 export function Tenant({ id }: { id: string }) {
-  const asked = useQuery<TenantPage>('tenants', { prefix: id, limit: 1 });
-  const t = asked.answer?.tenants.find((one) => one.tenant === id);
+  const query = useQuery<TenantPage>('tenants', { prefix: id, limit: 1 });
+  const t = query.answer?.tenants.find((one) => one.tenant === id);
   const tools = t && (
     <a class="button little" href={`?${id}#/users`}>
       View users
     </a>
   );
   return (
-    <Page title={id} tools={tools} asked={asked}>
+    <Page title={id} tools={tools} query={query}>
       {() =>
         !t ? (
           <p class="soft">This tenant does not exist.</p>
         ) : t.source === 'store' ? (
-          <StoredTenant of={t} reload={asked.again} />
+          <StoredTenant of={t} reload={query.again} />
         ) : (
           <>
             <PropertyList all={{ Status: <State of={t} />, Profile: t.profile, Plan: t.plan ?? 'None' }} />
@@ -145,9 +145,10 @@ function StoredTenant({ of: t, reload }: { of: TenantInfo; reload: () => void })
   const suspend = () => {
     confirmation.value = {
       title: `Suspend ${t.tenant}?`,
-      says: 'Its users are disconnected and its requests are rejected. Unless you resume it, it is deleted after 183 days.',
+      description:
+        'Its users are disconnected and its requests are rejected. Unless you resume it, it is deleted after 183 days.',
       button: 'Suspend',
-      does: () => run('suspend', 'Suspended.'),
+      perform: () => run('suspend', 'Suspended.'),
     };
   };
   return (

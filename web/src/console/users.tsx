@@ -58,7 +58,7 @@ const find = (text: string) =>
     (p) => {
       location.hash = toUser(p.id);
     },
-    (no: Error) => showToast(no.message),
+    (error: Error) => showToast(error.message),
   );
 
 export function Users() {
@@ -66,16 +66,16 @@ export function Users() {
   return (
     <Page
       title="Users"
-      says={
+      description={
         <>
           Users are listed in no particular order. <AuditNotice />
         </>
       }
-      asked={useQuery<ResultPage<Person>>('users', { tenant: tenant.value, after }, noPolling)}
+      query={useQuery<ResultPage<Person>>('users', { tenant: tenant.value, after }, noPolling)}
     >
       {(page) => (
         <>
-          <InputForm field="Exact user ID or @username" button="Find" does={find} />
+          <InputForm field="Exact user ID or @username" button="Find" perform={find} />
           <Card>
             <Table
               of="Users"
@@ -111,30 +111,32 @@ export function Users() {
 }
 
 export function User({ id }: { id: string }) {
-  const asked = useQuery<Person>('user', { tenant: tenant.value, user: id }, noPolling);
-  const does = (path: string, more: object, done: string) =>
-    void runAction(`user/${path}`, { tenant: tenant.value, user: id, ...more }, done).then(asked.again);
+  const query = useQuery<Person>('user', { tenant: tenant.value, user: id }, noPolling);
+  const perform = (path: string, more: object, done: string) =>
+    void runAction(`user/${path}`, { tenant: tenant.value, user: id, ...more }, done).then(query.again);
   const signOut = (d?: Device) => {
     confirmation.value = {
       title: d ? `Sign ${id} out on “${d.name ?? d.id}”?` : `Sign ${id} out on all devices?`,
-      says: 'This immediately closes connections and revokes tokens. The user can sign in again and will see this action in their security log.',
+      description:
+        'This immediately closes connections and revokes tokens. The user can sign in again and will see this action in their security log.',
       button: 'Sign out',
-      does: () => does('sign-out', d ? { device: d.id } : { all: true }, 'Signed out.'),
+      perform: () => perform('sign-out', d ? { device: d.id } : { all: true }, 'Signed out.'),
     };
   };
   const suspend = () => {
     confirmation.value = {
       title: `Suspend ${id}?`,
-      says: 'Until reinstated, the user can only appeal, contact support, export their data or delete their account.',
+      description:
+        'Until reinstated, the user can only appeal, contact support, export their data or delete their account.',
       field: 'Reason (shown to the user)',
       button: 'Suspend',
-      does: (reason) => does('suspend', { reason }, 'Suspended.'),
+      perform: (reason) => perform('suspend', { reason }, 'Suspended.'),
     };
   };
   const tools =
-    asked.answer &&
-    (asked.answer.suspended_for ? (
-      <button class="button little" onClick={() => does('reinstate', {}, 'Reinstated.')}>
+    query.answer &&
+    (query.answer.suspended_for ? (
+      <button class="button little" onClick={() => perform('reinstate', {}, 'Reinstated.')}>
         Reinstate
       </button>
     ) : (
@@ -143,7 +145,7 @@ export function User({ id }: { id: string }) {
       </button>
     ));
   return (
-    <Page title={asked.answer?.name ?? id} says={<AuditNotice />} tools={tools} asked={asked}>
+    <Page title={query.answer?.name ?? id} description={<AuditNotice />} tools={tools} query={query}>
       {(p) => (
         <>
           <PropertyList

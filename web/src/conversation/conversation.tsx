@@ -65,7 +65,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
             <p class="small soft truncate">{about(d)}</p>
           </span>
         </a>
-        {callsEnabled.value && <Lazy load={loadChatCalls} what="CallButtons" props={{ dialog: d }} quiet />}
+        {callsEnabled.value && <Lazy load={loadChatCalls} name="CallButtons" props={{ dialog: d }} quiet />}
         <button class="icon" aria-label={t.searchHere} onClick={() => searchIn(conversation)}>
           <Icon name="search" />
         </button>
@@ -74,7 +74,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         </button>
       </header>
       {callsEnabled.value && d.info?.type === 'GROUP' && !d.info.large && (
-        <Lazy load={loadChatCalls} what="JoinCallBar" props={{ dialog: d }} quiet />
+        <Lazy load={loadChatCalls} name="JoinCallBar" props={{ dialog: d }} quiet />
       )}
       {!encrypted && <PinnedBar conversation={conversation} />}
       {d.info?.username && (
@@ -92,7 +92,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       {d.info?.type === 'GROUP' && !d.info.large && (
         <Lazy
           load={() => import('../groups/blocked-notice.tsx')}
-          what="BlockedMemberNotice"
+          name="BlockedMemberNotice"
           props={{ dialog: d }}
           quiet
         />
@@ -109,37 +109,37 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           {t.deletesAfter(formatDuration(seconds))}
         </p>
       ) : null}
-      {timer ? <Lazy load={loadChatScreens} what="SecretTimerNotice" props={{ seconds: timer }} quiet /> : null}
+      {timer ? <Lazy load={loadChatScreens} name="SecretTimerNotice" props={{ seconds: timer }} quiet /> : null}
       {isRequested(d) && isTranslatable(d) && (
-        <Lazy load={loadTranslationView} what="TranslationBanner" props={{ conversation }} quiet />
+        <Lazy load={loadTranslationView} name="TranslationBanner" props={{ conversation }} quiet />
       )}
       <History key={conversation} dialog={d} seq={seq} />
       <TypingIndicator dialog={d} />
-      {d.side && <Lazy load={side} what="RequestBar" props={{ dialog: d }} />}
+      {d.side && <Lazy load={side} name="RequestBar" props={{ dialog: d }} />}
       {!d.side && d.state?.request_pending && (
-        <Lazy load={side} what="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
+        <Lazy load={side} name="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
       )}
-      {newMembers?.length ? <Lazy load={loadChatScreens} what="NewMembers" props={{ conversation }} /> : null}
+      {newMembers?.length ? <Lazy load={loadChatScreens} name="NewMembers" props={{ conversation }} /> : null}
       {encrypted && d.side !== 'CLOSED' && (
-        <Lazy load={loadChatScreens} what="SendingNotice" props={{ dialog: d }} quiet />
+        <Lazy load={loadChatScreens} name="SendingNotice" props={{ dialog: d }} quiet />
       )}
       {chosen ? (
         <Lazy
           load={() => import('../messages/selection-bar.tsx')}
-          what="SelectionBar"
+          name="SelectionBar"
           props={{ dialog: d, messages: chosen }}
         />
       ) : d.side === 'CLOSED' || unusable || (isSecret(conversation) && person(d.peer!).blocked) ? null : d.peer &&
         person(d.peer).gone ? (
         <p class="closed small soft">{t.deletedAccount}</p>
       ) : isBot(d.peer) && !d.state?.last ? (
-        <Lazy load={loadBotStart} what="BotStartBar" props={{ dialog: d }} />
+        <Lazy load={loadBotStart} name="BotStartBar" props={{ dialog: d }} />
       ) : may(d, 'send') ? (
         <ComposerUnlessLimited key={conversation} dialog={d} />
       ) : isService(d) ? (
-        <Lazy load={() => import('../service/chat.tsx')} what="ServiceFooter" props={{ dialog: d }} quiet />
+        <Lazy load={() => import('../service/chat.tsx')} name="ServiceFooter" props={{ dialog: d }} quiet />
       ) : d.info?.custom_rights ? (
-        <Lazy load={() => import('../groups/restriction.tsx')} what="RestrictionNotice" props={{ dialog: d }} quiet />
+        <Lazy load={() => import('../groups/restriction.tsx')} name="RestrictionNotice" props={{ dialog: d }} quiet />
       ) : (
         <p class="closed small soft">{t.onlyAdmins}</p>
       )}
@@ -149,7 +149,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
 
 function ComposerUnlessLimited({ dialog: d }: { dialog: Dialog }) {
   const limited = useLimitedIn(d.conversation_id!, d.peer ? d.state?.last?.seq : undefined);
-  if (limited) return <Lazy load={() => import('../sanctions/notice.tsx')} what="LimitedFooter" quiet />;
+  if (limited) return <Lazy load={() => import('../sanctions/notice.tsx')} name="LimitedFooter" quiet />;
   return <Composer dialog={d} />;
 }
 

@@ -41,13 +41,13 @@ export function Details({ dialog: d }: { dialog: Dialog }) {
           {d.peer ? (
             <Person dialog={d} peer={d.peer} />
           ) : isService(d) ? (
-            <Lazy load={() => import('../service/chat.tsx')} what="ServiceDetails" props={{ dialog: d }} />
+            <Lazy load={() => import('../service/chat.tsx')} name="ServiceDetails" props={{ dialog: d }} />
           ) : isSaved(d) ? (
             <Saved dialog={d} />
           ) : d.info?.page_of ? (
             <Page dialog={d} of={d.info.page_of} />
           ) : (
-            <Lazy load={() => import('../groups/group-details.tsx')} what="GroupDetails" props={{ dialog: d }} />
+            <Lazy load={() => import('../groups/group-details.tsx')} name="GroupDetails" props={{ dialog: d }} />
           )}
         </div>
       </div>
@@ -69,7 +69,7 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
           <Encryption dialog={d} />
           <Files dialog={d} />
           {isSecret(d.conversation_id) ? (
-            <Lazy load={encryptionRows} what="SecretChatRows" props={{ dialog: d }} quiet />
+            <Lazy load={encryptionRows} name="SecretChatRows" props={{ dialog: d }} quiet />
           ) : (
             <>
               <MuteSettings dialog={d} />

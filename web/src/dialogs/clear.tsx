@@ -19,7 +19,7 @@ export function confirmClear(d: Dialog, deleteChat: boolean) {
     <ul class="rows">
       <Switch
         name={t.clearForPeer(titleOf(d))}
-        hint={t.clearForPeerSays}
+        hint={t.clearForPeerDescription}
         on={both.value}
         set={(on) => {
           both.value = on;
@@ -29,7 +29,7 @@ export function confirmClear(d: Dialog, deleteChat: boolean) {
   );
   confirm(
     deleteChat ? t.deleteChat : t.clear,
-    t.clearSays(titleOf(d)),
+    t.clearDescription(titleOf(d)),
     t.delete,
     () => clear(d.conversation_id!, deleteChat, both.value),
     clearable(d) && !isAssistant(d.peer) && !person(d.peer!).gone && <ForPeer />,

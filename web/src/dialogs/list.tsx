@@ -90,7 +90,7 @@ export function Chats() {
         </button>
       </header>
       <SearchField first={shown[0]} />
-      {searching.value && <Lazy load={() => import('../search/filters.tsx')} what="SearchFilters" quiet />}
+      {searching.value && <Lazy load={() => import('../search/filters.tsx')} name="SearchFilters" quiet />}
       {place !== 'requests' && !showsResults.value && (
         <div class="tabs" role="group" aria-label={t.whichChats}>
           {tabs.map((k) => (
@@ -116,7 +116,7 @@ export function Chats() {
           ))}
         </div>
       )}
-      {hasEncryptedChats.value && !searching.value && <Lazy load={loadChatScreens} what="EncryptionPrompt" quiet />}
+      {hasEncryptedChats.value && !searching.value && <Lazy load={loadChatScreens} name="EncryptionPrompt" quiet />}
       {place === 'chats' && !showsResults.value && sizes.requests > 0 && (
         <RequestsRow
           count={sizes.requests}
@@ -128,7 +128,7 @@ export function Chats() {
       {shown.length || toArchive || place === 'requests' || showsResults.value ? (
         <ul class="dialogs scroll" key={showsResults.value} {...rovingTabIndex}>
           {place === 'requests' && !showsResults.value && (
-            <Lazy load={() => import('../groups/invitation-list.tsx')} what="Invitations" />
+            <Lazy load={() => import('../groups/invitation-list.tsx')} name="Invitations" />
           )}
           {shown.map((d) => (
             <li key={d.conversation_id}>
@@ -136,7 +136,7 @@ export function Chats() {
             </li>
           ))}
           {showsResults.value && (
-            <Lazy load={() => import('./search-results.tsx')} what="SearchResults" props={{ above: shown }} quiet />
+            <Lazy load={() => import('./search-results.tsx')} name="SearchResults" props={{ above: shown }} quiet />
           )}
           {toArchive && (
             <li>
@@ -159,7 +159,7 @@ export function Chats() {
         <EmptyList some={sizes.chats + sizes.archive > 0} />
       )}
       {!searching.value && chats.value.some((d) => d.state?.last && !isService(d) && !isSaved(d)) && (
-        <Lazy load={() => import('../push/offer.tsx')} what="NotificationOffer" quiet />
+        <Lazy load={() => import('../push/offer.tsx')} name="NotificationOffer" quiet />
       )}
     </section>
   );
@@ -258,7 +258,7 @@ export async function openNewChat(group = false) {
 }
 
 function EmptyList({ some }: { some: boolean }) {
-  if (!some) return hasSynced() ? <Lazy load={() => import('../start/get-started.tsx')} what="GetStarted" /> : null;
+  if (!some) return hasSynced() ? <Lazy load={() => import('../start/get-started.tsx')} name="GetStarted" /> : null;
   return (
     <div class="empty-state grow">
       <Icon name="chats" />

@@ -60,8 +60,8 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
   usePlace();
   useRecheck();
   if (isLocal.value) return <LocalResults hits={isSearchable.value ? local : undefined} />;
-  if (!isSearchable.value) return <NoResults title={strings.inOneChat} says={strings.inOneChatSays} />;
-  if (!connected.value) return <Note icon="clock" says={strings.offline} />;
+  if (!isSearchable.value) return <NoResults title={strings.inOneChat} description={strings.inOneChatDescription} />;
+  if (!connected.value) return <Note icon="clock" description={strings.offline} />;
   return (
     <>
       {spambot && <SpambotRow />}
@@ -82,14 +82,16 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
         <Hit key={keyOf(hit)} hit={hit} />
       ))}
       {hits.length > 0 && <SectionHeading name={t.messages} />}
-      {hits.length > 0 && fuzzy && <Note icon="search" says={strings.forgiven} />}
-      {unindexed ? <Note icon="clock" says={strings.unindexed(unindexed)} retry={retrySearch} /> : null}
+      {hits.length > 0 && fuzzy && <Note icon="search" description={strings.forgiven} />}
+      {unindexed ? <Note icon="clock" description={strings.unindexed(unindexed)} retry={retrySearch} /> : null}
       {hits.map((hit) => (
         <Hit key={keyOf(hit)} hit={hit} />
       ))}
-      {refused && <Note icon="warn" says={`${strings.failed} ${refused}`} retry={cursor ? loadMore : retrySearch} />}
-      {done && !n && !cursor && !suggested.loading && <NoResults title={t.nothingFound} says={emptyHint()} />}
-      {done && !cursor && older_comments && <Note icon="search" says={strings.olderComments} />}
+      {refused && (
+        <Note icon="warn" description={`${strings.failed} ${refused}`} retry={cursor ? loadMore : retrySearch} />
+      )}
+      {done && !n && !cursor && !suggested.loading && <NoResults title={t.nothingFound} description={emptyHint()} />}
+      {done && !cursor && older_comments && <Note icon="search" description={strings.olderComments} />}
       {done && cursor && <LoadMore key={cursor} />}
       {busy.value && (cursor || !n) && <Skeleton />}
       <li class="sr">
@@ -106,11 +108,11 @@ const emptyHint = () =>
 /** LocalResults lists the matches in one encrypted chat. It works offline. */
 const LocalResults = ({ hits }: { hits?: readonly FoundMessage[] }) => (
   <>
-    <Note icon="lock" says={strings.localOnly} />
+    <Note icon="lock" description={strings.localOnly} />
     {hits?.map((hit) => (
       <Hit key={keyOf(hit)} hit={hit} />
     ))}
-    {hits?.length === 0 && <NoResults title={t.nothingFound} says={strings.tryOther} />}
+    {hits?.length === 0 && <NoResults title={t.nothingFound} description={strings.tryOther} />}
     <li class="sr">
       <span role="status">{hits && strings.found(hits.length)}</span>
     </li>
@@ -123,19 +125,19 @@ const SectionHeading = ({ name }: { name: string }) => (
   </li>
 );
 
-const NoResults = ({ title, says }: { title: string; says: string }) => (
+const NoResults = ({ title, description }: { title: string; description: string }) => (
   <li class="empty-state no-results">
     <Icon name="search" />
     <h2>{title}</h2>
-    <p class="small soft">{says}</p>
+    <p class="small soft">{description}</p>
   </li>
 );
 
-const Note = ({ icon, says, retry }: { icon: IconName; says: string; retry?: () => void }) => (
+const Note = ({ icon, description, retry }: { icon: IconName; description: string; retry?: () => void }) => (
   <li class="comment small soft">
     <Icon name={icon} small />
     <p role="status">
-      {says} {retry && <button onClick={retry}>{t.tryAgain}</button>}
+      {description} {retry && <button onClick={retry}>{t.tryAgain}</button>}
     </p>
   </li>
 );

@@ -27,7 +27,7 @@ export function BackupSection() {
     if (!on)
       return confirm(
         strings.deleteBackup,
-        strings.deleteBackupSays,
+        strings.deleteBackupDescription,
         t.delete,
         () => void deleteBackup().catch(showError),
       );
@@ -40,7 +40,7 @@ export function BackupSection() {
       <Rows>
         <Switch
           name={strings.backUp}
-          hint={strings.backUpSays}
+          hint={strings.backUpDescription}
           on={vault.value && Boolean(requested.value.on || settings || backup)}
           set={(on) => void toggle(on)}
         />
@@ -81,7 +81,7 @@ function Retention({ version }: { version?: number }) {
   return (
     <Select
       name={strings.keepFor}
-      hint={strings.keepForSays}
+      hint={strings.keepForDescription}
       now={days.value}
       among={retentions.map((n) => [n, n ? formatDuration(n * 86_400) : strings.untilDeleted] as const)}
       set={(n) => {
@@ -101,7 +101,7 @@ function Restore() {
   return (
     <li>
       <span class="grow" role="status">
-        <RowLabel name={strings.restoreBackup} hint={status.value || strings.restoreSays} />
+        <RowLabel name={strings.restoreBackup} hint={status.value || strings.restoreDescription} />
       </span>
       <button class="button little" disabled={status.value === strings.restoring || !connected.value} onClick={restore}>
         {strings.restore}

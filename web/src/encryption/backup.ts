@@ -58,8 +58,8 @@ export async function configureBackup(settings: BackupSettings) {
 
 /** deleteBackup turns backups off, and deletes the backup once any upload has finished. */
 export async function deleteBackup() {
-  await vault.does('Vault.Delete', { name: settingsItem });
-  await navigator.locks.request(lockName, () => vault.does('Vault.Delete', { name: backupItem }));
+  await vault.mutate('Vault.Delete', { name: settingsItem });
+  await navigator.locks.request(lockName, () => vault.mutate('Vault.Delete', { name: backupItem }));
 }
 
 // A locked device has lost its history, or has not received it yet.

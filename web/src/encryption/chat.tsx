@@ -113,7 +113,8 @@ export function SendingNotice({ dialog: d }: { dialog: Dialog }) {
 
 function NotEncrypted({ conversation, canAllow }: { conversation: number; canAllow: boolean }) {
   const allow = () => void engine.allowUnencrypted(conversation).catch(showError);
-  const ask = () => confirm(strings.allowUnencryptedAsk, strings.allowUnencryptedSays, strings.allowUnencrypted, allow);
+  const ask = () =>
+    confirm(strings.allowUnencryptedAsk, strings.allowUnencryptedDescription, strings.allowUnencrypted, allow);
   return (
     <Notice icon="warn" text={strings.notEncrypted}>
       {canAllow && (
@@ -165,7 +166,7 @@ export function NewMembers({ conversation }: { conversation: number }) {
 }
 
 const IdentityChanged = ({ user }: { user: string }) => (
-  <Notice icon="warn" text={`${strings.changed(nameOf(person(user)))} ${strings.changedSays}`}>
+  <Notice icon="warn" text={`${strings.changed(nameOf(person(user)))} ${strings.changedDescription}`}>
     <button class="button" onClick={() => acceptIdentity(user)}>
       {strings.accept}
     </button>

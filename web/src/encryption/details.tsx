@@ -43,7 +43,7 @@ export function SecretChatRows({ dialog: d }: { dialog: Dialog }) {
       {chatStates.value.get(chat)?.block?.reason !== 'closed' && (
         <Select
           name={t.selfDestruct}
-          hint={strings.timerSays}
+          hint={strings.timerDescription}
           now={timerOf(chat)}
           among={timerChoices(chat)}
           set={(seconds) => setTimer(chat, seconds)}

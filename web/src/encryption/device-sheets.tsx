@@ -18,7 +18,7 @@ export async function showRecoveryKey() {
   const key = await engine.recoveryKey();
   showStepInSheet({
     title: strings.recoveryKey,
-    says: strings.keepKey,
+    description: strings.keepKey,
     shows: (
       <div class="recovery-key">
         <code class="link">{key}</code>
@@ -32,7 +32,7 @@ export async function showRecoveryKey() {
 export const askRecoveryKey = () =>
   showStepInSheet({
     title: strings.enterKey,
-    says: strings.enterKeySays,
+    description: strings.enterKeyDescription,
     fields: [[strings.recoveryKey, 'secret']],
     main: [strings.link, (key) => engine.unlock(key.replace(/\s/g, '').toUpperCase()).then(closeSheet)],
   });
@@ -40,7 +40,7 @@ export const askRecoveryKey = () =>
 export const confirmReset = () =>
   showStepInSheet({
     title: strings.reset,
-    says: strings.resetSays,
+    description: strings.resetDescription,
     main: [strings.resetAction, () => engine.resetIdentity().then(showRecoveryKey), 'bad'],
     others: [[t.cancel, closeSheet]],
   });
@@ -67,7 +67,7 @@ function LinkCodeSheet() {
     <Sheet title={strings.linkDevice}>
       {url ? (
         <div class="key-sheet scroll" tabIndex={0}>
-          <p class="soft">{strings.scanSays}</p>
+          <p class="soft">{strings.scanDescription}</p>
           <QRCode text={url} label={strings.linkCode} />
           <p class="small link">{url}</p>
           <Copy text={url} />
@@ -86,7 +86,8 @@ function LinkCodeSheet() {
 
 /** approveDevice asks whether to give the recovery key to the device that shows `recipient`. */
 export function approveDevice(recipient: string) {
-  const tell = (says: string) => showStepInSheet({ title: strings.link, says, main: [t.understood, closeSheet] });
+  const tell = (description: string) =>
+    showStepInSheet({ title: strings.link, description, main: [t.understood, closeSheet] });
   const approve = async (typed: string) => {
     if (compactNumber(typed) !== (await confirmationCode(recipient))) throw new KithError('invalid', strings.wrongCode);
     await engine.approveLink(recipient);
@@ -95,7 +96,7 @@ export function approveDevice(recipient: string) {
   if (deviceState.value !== 'ready') return tell(strings.cannotApprove);
   showStepInSheet({
     title: strings.approve,
-    says: `${strings.approveSays}\n\n${strings.typeCode}`,
+    description: `${strings.approveDescription}\n\n${strings.typeCode}`,
     fields: [[strings.confirmationCode, 'digits']],
     main: [strings.link, approve],
     others: [[t.cancel, closeSheet]],

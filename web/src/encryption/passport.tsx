@@ -40,7 +40,7 @@ export function PassportSection() {
     <>
       <h2>{strings.passport}</h2>
       <Rows>
-        <li class="small soft">{strings.passportSays(maxDocuments, formatBytes(maxDocumentBytes))}</li>
+        <li class="small soft">{strings.passportDescription(maxDocuments, formatBytes(maxDocumentBytes))}</li>
         {items
           .toSorted((a, b) => a.updated_at! - b.updated_at!)
           .map(({ name }) => (
@@ -81,8 +81,8 @@ function DocumentRow({ item }: { item: string }) {
   const { ref, value, failed } = state.value;
   const title = value?.title ?? (failed ? strings.unreadable : t.loading);
   const remove = () =>
-    confirm(strings.deleteDocument(title), strings.deleteDocumentSays, t.delete, () => {
-      vault.does('Vault.Delete', { name: item }).catch(() => {}); // The outbox reports the error.
+    confirm(strings.deleteDocument(title), strings.deleteDocumentDescription, t.delete, () => {
+      vault.mutate('Vault.Delete', { name: item }).catch(() => {}); // The outbox reports the error.
     });
   return (
     <li class="passport-document">

@@ -73,7 +73,7 @@ function SafetyNumber({ user, safety, scanned }: { user: string; safety: Safety;
           {verified && <Icon name="check" small />}
           {strings.trust[verified ? 'verified' : 'unverified']}
         </p>
-        <p class="small soft">{strings.safetySays(name)}</p>
+        <p class="small soft">{strings.safetyDescription(name)}</p>
       </div>
       <footer class="form-actions">
         {safety.trust === 'changed' && (

@@ -23,7 +23,7 @@ export function startSecretChat(user: string) {
   const open = [...chatStates.value.values()].find((c) => c.id < 0 && c.peer === user && c.block?.reason !== 'closed');
   const start = () => openSheet(() => <StartingSheet user={user} />);
   if (!open) return start();
-  confirm(strings.startAnother, strings.startAnotherSays, strings.start, start, undefined, 'main');
+  confirm(strings.startAnother, strings.startAnotherDescription, strings.start, start, undefined, 'main');
 }
 
 /**
@@ -95,13 +95,13 @@ export const openTimerMenu = (at: MenuPosition, chat: number, back: HTMLElement 
 export const confirmClearSecret = (d: Dialog) =>
   confirm(
     t.clear,
-    strings.clearSays(titleOf(d)),
+    strings.clearDescription(titleOf(d)),
     t.delete,
     () => void enqueue('Messages.ClearHistory', { conversation_id: d.conversation_id!, through: d.state?.head }),
   );
 
 export const confirmEnd = (d: Dialog) =>
-  confirm(t.endSecretChat, strings.endSays(titleOf(d)), t.delete, () => endSecretChat(d.conversation_id!));
+  confirm(t.endSecretChat, strings.endDescription(titleOf(d)), t.delete, () => endSecretChat(d.conversation_id!));
 
 export function endSecretChat(chat: number) {
   closeChat(chat);

@@ -33,7 +33,7 @@ export function EncryptionSettings() {
           <h2>{strings.linkDevice}</h2>
           <Rows>
             <li class="small soft">{strings.locked}</li>
-            <SheetRow icon="phone" name={strings.useDevice} hint={strings.useDeviceSays} sheet="showLinkCode" />
+            <SheetRow icon="phone" name={strings.useDevice} hint={strings.useDeviceDescription} sheet="showLinkCode" />
             <SheetRow icon="key" name={strings.enterKey} sheet="askRecoveryKey" />
           </Rows>
         </>
@@ -61,7 +61,7 @@ const RecoveryKeyRow = () => (
     <span class="grow">
       <b>{strings.recoveryKey}</b> {isKeyUnsaved() && <span class="chip warn">{strings.notSaved}</span>}
       <br />
-      <span class="small soft">{strings.recoveryKeySays}</span>
+      <span class="small soft">{strings.recoveryKeyDescription}</span>
     </span>
     <button
       class={isKeyUnsaved() ? 'button little main' : 'button little'}

@@ -10,10 +10,10 @@ import { deviceState, engine } from '../store/encryption.ts';
 /** vault lists the items without their data. It is undefined until loaded. */
 export const vault = userResource<readonly VaultEntry[] | undefined>({
   key: 'vault',
-  first: undefined,
+  initial: undefined,
   events: ['VaultChanged', 'KeysChanged'],
-  ask: async (call) => (await call('Vault.List', {})).items ?? [],
-  after: (items, { method, request }) =>
+  fetcher: async (call) => (await call('Vault.List', {})).items ?? [],
+  apply: (items, { method, request }) =>
     method === 'Vault.Delete' ? items?.filter(({ name }) => name !== request.name) : items,
 });
 

@@ -78,4 +78,4 @@ export function AreaFilter() {
   );
 }
 
-export const AreaHint = () => (searchArea.value.district ? <p class="small faint">{strings.nearSays}</p> : null);
+export const AreaHint = () => (searchArea.value.district ? <p class="small faint">{strings.nearDescription}</p> : null);

@@ -45,7 +45,7 @@ export function Discover({ tag }: { tag?: string }) {
   );
   const kind = kinds.find((k) => k === chosen.value);
   const placed = !minor && kind !== 'CHANNEL';
-  const sought: DiscoverRequest = { words: words.value, tag, kind, district: placed ? searchArea.value.district : '' };
+  const query: DiscoverRequest = { words: words.value, tag, kind, district: placed ? searchArea.value.district : '' };
   return (
     <section class="main-pane opened" aria-label={ofTribes.streams.discover}>
       <FeedHeader at="discover" />
@@ -102,10 +102,10 @@ export function Discover({ tag }: { tag?: string }) {
               {placed && <AreaHint />}
             </div>
             {kind === 'PAGE' && <Listing />}
-            {kind === 'PAGE' && !words.value && !tag && !sought.district ? (
-              <EmptyState icon="people" title={strings.typeAName} says={strings.typeANameSays} />
+            {kind === 'PAGE' && !words.value && !tag && !query.district ? (
+              <EmptyState icon="people" title={strings.typeAName} description={strings.typeANameDescription} />
             ) : (
-              <Results key={JSON.stringify(sought)} sought={sought} />
+              <Results key={JSON.stringify(query)} sought={query} />
             )}
           </div>
         </div>
@@ -122,8 +122,8 @@ function Results({ sought }: { sought: DiscoverRequest }) {
         refused.value = undefined;
         return page;
       },
-      (no: KithError) => {
-        throw (refused.value = no);
+      (error: KithError) => {
+        throw (refused.value = error);
       },
     );
   const { list, more } = usePagedQuery(
@@ -145,13 +145,13 @@ function Results({ sought }: { sought: DiscoverRequest }) {
           </p>
         )}
         {list === undefined && !connected.value && (
-          <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />
+          <EmptyState icon="clock" title={t.offline} description={strings.needsConnection} />
         )}
         {(list === null || (list && !list.items.length && !list.page.cursor)) && (
           <EmptyState
             icon="search"
             title={t.nothingFound}
-            says={list ? strings.noneSays : errorMessage(refused.value?.message ?? '')}
+            description={list ? strings.noneDescription : errorMessage(refused.value?.message ?? '')}
           />
         )}
       </div>

@@ -48,10 +48,10 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
     .map((d) => d.conversation_id!)
     .sort()
     .join();
-  const asked = useRef(places);
+  const requested = useRef(places);
   useEffect(() => {
-    if (asked.current !== places) void again();
-    asked.current = places;
+    if (requested.current !== places) void again();
+    requested.current = places;
   }, [places]);
   const posts = list?.items ?? [];
   const fresh = useFresh(posts, again);
@@ -110,7 +110,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
                 />
               ))}
               {list === undefined && !connected.value && (
-                <EmptyState icon="clock" title={t.offline} says={ofTribes.needsConnection} />
+                <EmptyState icon="clock" title={t.offline} description={ofTribes.needsConnection} />
               )}
               {ended &&
                 (posts.length ? (
@@ -118,7 +118,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
                 ) : !tribes.value.length ? (
                   <Welcome />
                 ) : (
-                  <EmptyState icon="write" title={strings.quiet} says={strings.quietSays}>
+                  <EmptyState icon="write" title={strings.quiet} description={strings.quietDescription}>
                     {discoveryEnabled.value && (
                       <a class="button" href={toTribe('discover')}>
                         {ofTribes.findTribes}

@@ -21,7 +21,7 @@ export function Listing() {
   const listed = consentSetting('listed_page');
   return (
     <Rows>
-      <Switch name={strings.listMe} hint={strings.listMeSays} {...listed} />
+      <Switch name={strings.listMe} hint={strings.listMeDescription} {...listed} />
       {listed.on && <ListingFields />}
     </Rows>
   );
@@ -45,8 +45,8 @@ function ListingFields() {
         await call('Discovery.SetPage', { ...(await call('Discovery.GetPage', {})), ...change });
         await again();
       })
-      .catch((no: KithError) => {
-        lastError.value = no.retryable ? t.offline : errorMessage(no.message);
+      .catch((error: KithError) => {
+        lastError.value = error.retryable ? t.offline : errorMessage(error.message);
       });
   };
   const [{ value: middle }, place] = useQuery(
@@ -61,7 +61,7 @@ function ListingFields() {
     <>
       <li class="own-tags">
         <label>
-          <RowLabel name={strings.ownTags} hint={strings.ownTagsSays} />
+          <RowLabel name={strings.ownTags} hint={strings.ownTagsDescription} />
           <span class="field">
             <input
               dir="auto"
@@ -79,7 +79,7 @@ function ListingFields() {
       <li>
         <RowLabel
           name={strings.ownDistrict}
-          hint={own.district ? strings.ownDistrictIs(middle || '…') : strings.ownDistrictSays}
+          hint={own.district ? strings.ownDistrictIs(middle || '…') : strings.ownDistrictDescription}
         />
         <button
           class="button little"

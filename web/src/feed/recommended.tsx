@@ -45,7 +45,7 @@ export function Recommended() {
                 <Rows>
                   <Switch
                     name={strings.useHistory}
-                    hint={strings.useHistorySays}
+                    hint={strings.useHistoryDescription}
                     {...consentSetting('browsing_recommendations')}
                   />
                 </Rows>
@@ -58,7 +58,7 @@ export function Recommended() {
                     <Icon name="star" />
                   </i>
                   <h2>{strings.choose}</h2>
-                  {strings.chooseSays.map((text) => (
+                  {strings.chooseDescription.map((text) => (
                     <p key={text} class="soft">
                       {text}
                     </p>
@@ -88,8 +88,8 @@ function List() {
       () => {
         gone.value = [...gone.value, keyOf(what)];
       },
-      (no: KithError) => {
-        lastError.value = no.retryable ? t.offline : errorMessage(no.message);
+      (error: KithError) => {
+        lastError.value = error.retryable ? t.offline : errorMessage(error.message);
       },
     );
   const shown = all?.filter(
@@ -97,10 +97,12 @@ function List() {
       !gone.value.includes(keyOf(what)) && !gone.value.includes(keyOf({ conversation_id: what.conversation_id })),
   );
   if (!shown)
-    return connected.value ? null : <EmptyState icon="clock" title={t.offline} says={ofTribes.needsConnection} />;
+    return connected.value ? null : (
+      <EmptyState icon="clock" title={t.offline} description={ofTribes.needsConnection} />
+    );
   if (!shown.length)
     return (
-      <EmptyState icon="star" title={strings.nothing} says={strings.nothingSays}>
+      <EmptyState icon="star" title={strings.nothing} description={strings.nothingDescription}>
         <a class="button" href={toTribe('discover')}>
           {ofTribes.findTribes}
         </a>
@@ -108,7 +110,7 @@ function List() {
     );
   return (
     <>
-      <Lazy load={() => import('../catchup/ask-assistant.tsx')} what="AskForAdvice" quiet />
+      <Lazy load={() => import('../catchup/ask-assistant.tsx')} name="AskForAdvice" quiet />
       {shown.map((r) => (
         <div key={keyOf(r.what!)} class="recommendation" role="group" aria-label={reasonOf(r)}>
           <p class="small">

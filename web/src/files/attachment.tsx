@@ -34,7 +34,7 @@ export function Attachment(carrier: AttachmentProps) {
       ))}
       {sending && uploading(sending) && !sending.error && (
         <div class="uploading">
-          <span class="pill num">{uploadProgress(sending).says}</span>
+          <span class="pill num">{uploadProgress(sending).description}</span>
           <ProgressRing sending={sending} />
         </div>
       )}

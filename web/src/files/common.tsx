@@ -54,7 +54,7 @@ export function uploadProgress({ id, parts = [] }: OutboxItem) {
   const { bytes: sent = sum(parts.filter((p) => p.done)), waits } = progress.value[id] ?? { waits: true };
   return {
     part: sent / sum(parts),
-    says: waits ? strings.waits : strings.partOf(formatBytes(sent), formatBytes(sum(parts))),
+    description: waits ? strings.waits : strings.partOf(formatBytes(sent), formatBytes(sum(parts))),
   };
 }
 

@@ -54,8 +54,8 @@ interface CropFormProps {
 export function CropForm({ file, image, shape, done, back }: CropFormProps) {
   const src = useObjectUrl(file);
   const now = useSignal({ zoom: 1, x: 0, y: 0 }); // x and y are the photo's offset from center, as fractions of the crop size.
-  const least = Math.min(image.naturalWidth, image.naturalHeight);
-  const sizeAt = (zoom: number) => [(image.naturalWidth / least) * zoom, (image.naturalHeight / least) * zoom] as const;
+  const min = Math.min(image.naturalWidth, image.naturalHeight);
+  const sizeAt = (zoom: number) => [(image.naturalWidth / min) * zoom, (image.naturalHeight / min) * zoom] as const;
   const move = (dx: number, dy: number, zoom = now.value.zoom) => {
     const [width, height] = sizeAt(zoom);
     const within = (n: number, size: number) =>

@@ -17,8 +17,8 @@ import { strings } from './strings.ts';
 interface FileRowProps {
   icon: IconName;
   name: string;
-  says: string;
-  does?: string;
+  description: string;
+  actionLabel?: string;
   sending?: OutboxItem;
   stop?: boolean;
   act?: () => void;
@@ -44,7 +44,7 @@ export function Name({ name }: { name: string }) {
   );
 }
 
-export function FileRow({ icon, name, says, does, sending, stop, act }: FileRowProps) {
+export function FileRow({ icon, name, description, actionLabel, sending, stop, act }: FileRowProps) {
   const going = sending && uploading(sending) && !sending.error ? sending : undefined;
   const inner = (
     <>
@@ -56,12 +56,12 @@ export function FileRow({ icon, name, says, does, sending, stop, act }: FileRowP
         </i>
       )}
       <Name name={name} />
-      <span class="message-stack truncate num">{going ? uploadProgress(going).says : says}</span>
+      <span class="message-stack truncate num">{going ? uploadProgress(going).description : description}</span>
     </>
   );
   return act ? (
     <button class="line" tabIndex={stop ? 0 : -1} onClick={act}>
-      {does && <span class="sr">{does}: </span>}
+      {actionLabel && <span class="sr">{actionLabel}: </span>}
       {inner}
     </button>
   ) : (
@@ -76,7 +76,7 @@ export function Document({
   sending,
   stop,
 }: AttachmentProps & { stop?: boolean }) {
-  const trouble = useSignal<FileError | undefined>(undefined);
+  const problem = useSignal<FileError | undefined>(undefined);
   const tries = useSignal(0);
   const saving = useSignal(false); // An encrypted file is saved only after it has been downloaded in full.
   const save = () => {
@@ -85,31 +85,31 @@ export function Document({
     void download(attachmentPlace(file!.media!.ref, conversation, message!), file!.name)
       .then(() => undefined, toFileError)
       .then((why) => {
-        trouble.value = why;
+        problem.value = why;
         saving.value = false;
         tries.value++;
       });
   };
   useEffect(() => {
-    if (trouble.value !== 'checking') return;
+    if (problem.value !== 'checking') return;
     const timer = setTimeout(save, retryDelay(tries.value));
     return () => clearTimeout(timer);
   }, [tries.value]);
   const name = file?.name || t.file;
-  const says = trouble.value
-    ? strings.troubles[trouble.value]
+  const description = problem.value
+    ? strings.troubles[problem.value]
     : saving.value
       ? strings.loading
       : formatBytes(file?.media?.bytes ?? 0);
   return (
     <FileRow
-      icon={trouble.value ? errorIcons[trouble.value] : 'file'}
+      icon={problem.value ? errorIcons[problem.value] : 'file'}
       name={name}
-      says={says}
-      does={strings.download}
+      description={description}
+      actionLabel={strings.download}
       sending={sending}
       stop={stop}
-      act={message && !isFinal(trouble.value) ? save : undefined}
+      act={message && !isFinal(problem.value) ? save : undefined}
     />
   );
 }
@@ -123,7 +123,7 @@ export function ViewOnceImage({ conversation: conversation_id, message, sending 
   const place = { conversation_id, seq };
   const end = expiryOf(place);
   const recalled = useSignal(false);
-  const asked = useSignal(false);
+  const requested = useSignal(false);
   const request_id = useMemo(randomId, []); // Retries reuse the ID, so a lost reply doesn't use up the view.
   useEffect(() => {
     if (seq)
@@ -135,7 +135,7 @@ export function ViewOnceImage({ conversation: conversation_id, message, sending 
     if (!recalled.value || !connected.value || end !== undefined) return;
     call('Files.Openable', place).then(
       (r) => {
-        if (!r.yes && !asked.value) saveExpiry(place, 0);
+        if (!r.yes && !requested.value) saveExpiry(place, 0);
       },
       () => {},
     );
@@ -149,24 +149,25 @@ export function ViewOnceImage({ conversation: conversation_id, message, sending 
     try {
       const [{ viewOnce }] = await Promise.all([import('./viewer.tsx'), loadExpiries(place)]);
       if (expiryOf(place) === undefined) {
-        asked.value = true;
+        requested.value = true;
         const { seconds = 0 } = await call('Files.Open', { ...place, request_id });
         saveExpiry(place, Date.now() + seconds * 1000); // Allow retries until the photo has been displayed.
       }
       if (expiryOf(place)) viewOnce(conversation_id, message!);
-    } catch (no) {
-      if (isFinal(toFileError(no))) saveExpiry(place, 0);
+    } catch (error) {
+      if (isFinal(toFileError(error))) saveExpiry(place, 0);
       else
-        lastError.value = (no as KithError).retryable === false ? (no as KithError).message : strings.troubles.failed;
+        lastError.value =
+          (error as KithError).retryable === false ? (error as KithError).message : strings.troubles.failed;
     }
   };
-  const says = seq && !recalled.value ? '' : end === 0 ? strings.opened : strings.once;
+  const description = seq && !recalled.value ? '' : end === 0 ? strings.opened : strings.once;
   return (
     <FileRow
       icon="once"
       name={t.photo}
-      says={says}
-      does={strings.openOnce}
+      description={description}
+      actionLabel={strings.openOnce}
       sending={sending}
       act={recalled.value && end !== 0 ? look : undefined}
     />

@@ -32,7 +32,7 @@ const troubles: Record<string, FileError> = {
 export const toFileError = (error: unknown): FileError => troubles[(error as KithError).code] ?? 'failed';
 
 /** isFinal reports whether an error is permanent. */
-export const isFinal = (trouble?: FileError) => ['deleted', 'refused', 'foreign', 'damaged'].includes(trouble!);
+export const isFinal = (problem?: FileError) => ['deleted', 'refused', 'foreign', 'damaged'].includes(problem!);
 
 /** retryDelay returns the exponential backoff delay in ms. */
 export const retryDelay = (failures: number) => Math.min(500 * 2 ** failures, 15_000);
@@ -123,11 +123,14 @@ export function useFile(place: FilePlace | undefined, wanted: Size | undefined) 
     if (!place?.ref || size === undefined || isFinal(trouble)) return;
     const stop = new AbortController();
     let timer = 0;
-    const there = find(place, size);
-    (there ? Promise.resolve(there) : fetchFile(place, size, stop.signal).then((blob) => cacheFile(place, size, blob)))
+    const existing = find(place, size);
+    (existing
+      ? Promise.resolve(existing)
+      : fetchFile(place, size, stop.signal).then((blob) => cacheFile(place, size, blob))
+    )
       .then(async (entry) => {
         got.value = { key, entry };
-        if (there && place.seq && !encrypted && connected.value) await requireThere(place, size, stop.signal);
+        if (existing && place.seq && !encrypted && connected.value) await requireThere(place, size, stop.signal);
       })
       .catch((error) => {
         if (stop.signal.aborted) return;

@@ -31,7 +31,7 @@ export function AttachmentFrame(carrier: AttachmentProps & TextActions) {
   return (
     <>
       <div class="room">
-        <Lazy load={load} what="Attachment" props={carrier} quiet />
+        <Lazy load={load} name="Attachment" props={carrier} quiet />
       </div>
       {caption.text && <MessageText said={caption} onCommand={carrier.onCommand} />}
     </>

@@ -71,11 +71,11 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
     useSignal(asDocuments),
     useSignal(false),
   ];
-  /** Once the user has asked to send, `asked` holds the function that parses the caption. */
-  const asked = useSignal<typeof parseMarkdown | undefined>(undefined);
+  /** Once the user has asked to send, `pendingParser` holds the function that parses the caption. */
+  const pendingParser = useSignal<typeof parseMarkdown | undefined>(undefined);
   const submit = (e: Event, parse = parseMarkdown) => {
     e.preventDefault();
-    asked.value = parse;
+    pendingParser.value = parse;
   };
   const original = useSignal(false);
   const field = useRef<HTMLTextAreaElement>(null);
@@ -95,9 +95,9 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
   const notOnce = once.value && !mayOnce; // Block sending instead of silently turning off view once.
   useEffect(() => {
     if (!offered.value.length) closeSheet();
-    const parse = asked.value;
+    const parse = pendingParser.value;
     if (!parse || all.some((f) => !f.kind)) return;
-    asked.value = undefined;
+    pendingParser.value = undefined;
     if (!all.length || notOnce) return;
     closeSheet();
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // Runs after the sheet restores focus.
@@ -108,7 +108,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
       original: mayBeOriginal && original.value,
       once: once.value,
     });
-  }, [asked.value, offered.value]); // Sending waits until all files have been inspected.
+  }, [pendingParser.value, offered.value]); // Sending waits until all files have been inspected.
   useEffect(
     () => () => {
       if (!document.querySelector('.send-form')) offered.value = [];
@@ -177,7 +177,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
             {(mayOnce || once.value) && (
               <Switch
                 name={strings.once}
-                hint={strings.onceSays}
+                hint={strings.onceDescription}
                 on={once.value}
                 set={(on) => {
                   once.value = on;
@@ -215,7 +215,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
         {!isEncrypted(d.conversation_id) && offered.value.some(({ file }) => file.size > largest.value) && (
           <Lazy
             load={() => import('../premium/prompts.tsx')}
-            what="PremiumHint"
+            name="PremiumHint"
             props={{ limit: 'max_file_bytes' }}
             quiet
           />
@@ -268,7 +268,7 @@ function Preview({ file, kind, poster, duration_ms }: Partial<PickedFile> & { fi
 
 const PickedFileRow = ({ file, unshown }: { file: File; unshown: boolean }) => (
   <li class="listed">
-    <FileRow icon={unfit(file) ? 'warn' : 'file'} name={file.name} says={formatBytes(file.size)} />
+    <FileRow icon={unfit(file) ? 'warn' : 'file'} name={file.name} description={formatBytes(file.size)} />
     <Remove file={file} />
     {unfit(file) ? (
       <p class="small error-text">{unfit(file)}</p>

@@ -33,7 +33,7 @@ export function SharedFiles({ dialog: d }: { dialog: Dialog }) {
       const { events = [], before } = await call('Files.Shared', { conversation_id, before: Number(cursor) });
       return { items: events as Message[], cursor: before ? String(before) : undefined };
     },
-    (there, more) => [...there, ...more],
+    (existing, more) => [...existing, ...more],
   );
   useEffect(() => back.current!.focus(), []);
   useEffect(
@@ -98,7 +98,7 @@ export function SharedFiles({ dialog: d }: { dialog: Dialog }) {
               <div class="empty-state">
                 <Icon name="attach" />
                 <h2>{strings.noneShared}</h2>
-                <p class="small soft">{strings.noneSharedSays}</p>
+                <p class="small soft">{strings.noneSharedDescription}</p>
               </div>
             ) : (
               !connected.value && <p class="empty-state soft">{strings.needsConnection}</p>

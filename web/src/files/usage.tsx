@@ -22,7 +22,7 @@ export function FileUsage() {
       const page = (space.value = await call('Files.List', { cursor }));
       return { items: page.files ?? [], cursor: page.cursor };
     },
-    (there, more) => [...there, ...more],
+    (existing, more) => [...existing, ...more],
   );
   const remove = async ({ ref }: FileItem) => {
     await enqueue('Files.Delete', { ref });
@@ -42,12 +42,16 @@ export function FileUsage() {
             <span class="grow">
               <b>{strings.used(formatBytes(used), formatBytes(quota))}</b>
               <span class="meter" style={{ '--part': Math.min(1, used / (quota || 1)) }} />
-              <span class="small soft">{strings.usedSays}</span>
+              <span class="small soft">{strings.usedDescription}</span>
             </span>
           </li>
           {items.value?.map((f) => {
             const name = f.name || t.file;
-            const says = [formatBytes(f.bytes ?? 0), formatShortTime(f.at ?? 0), strings.states[f.state ?? 'UPLOADING']]
+            const description = [
+              formatBytes(f.bytes ?? 0),
+              formatShortTime(f.at ?? 0),
+              strings.states[f.state ?? 'UPLOADING'],
+            ]
               .filter(Boolean)
               .join(' · ');
             return (
@@ -55,8 +59,8 @@ export function FileUsage() {
                 <FileRow
                   icon={icons[f.kind ?? ''] ?? 'file'}
                   name={name}
-                  says={says}
-                  does={strings.download}
+                  description={description}
+                  actionLabel={strings.download}
                   stop
                   act={
                     f.state === 'READY' || f.state === 'HELD'
@@ -68,7 +72,12 @@ export function FileUsage() {
                   class="icon"
                   aria-label={strings.delete(name)}
                   onClick={() =>
-                    confirm(strings.deleteAsk, strings.deleteSays(name), t.delete, () => void remove(f).catch(() => {}))
+                    confirm(
+                      strings.deleteAsk,
+                      strings.deleteDescription(name),
+                      t.delete,
+                      () => void remove(f).catch(() => {}),
+                    )
                   }
                 >
                   <Icon name="bin" />
@@ -83,6 +92,6 @@ export function FileUsage() {
   );
 }
 
-const tell = (no: unknown) => {
-  lastError.value = strings.troubles[toFileError(no)];
+const tell = (error: unknown) => {
+  lastError.value = strings.troubles[toFileError(error)];
 };

@@ -11,15 +11,15 @@ import { strings } from './strings.ts';
 
 export function VideoPlayer({ place, poster }: { place: FilePlace; poster?: string }) {
   const video = useRef<HTMLVideoElement>(null);
-  const trouble = useSignal<FileError | undefined>(undefined);
+  const problem = useSignal<FileError | undefined>(undefined);
   useEffect(
     () =>
       play(video.current!, place, (why) => {
-        trouble.value = why;
+        problem.value = why;
       }),
     [],
   );
-  const why = trouble.value;
+  const why = problem.value;
   return (
     <>
       <video

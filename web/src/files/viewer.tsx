@@ -116,7 +116,7 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: S
     const ask = () =>
       among.all().then(
         (all) => (all.some((s) => s.index === shown.value.index) ? (slides.value = all) : leave()),
-        (no: KithError) => no.retryable || leave(),
+        (error: KithError) => error.retryable || leave(),
       );
     const stop = onEvent((e) => {
       if (
@@ -229,8 +229,8 @@ function Viewer({
             icon="take"
             name={strings.download}
             act={() =>
-              download(place, fileName(shown.value)).catch((no) => {
-                unsaved.value = toFileError(no);
+              download(place, fileName(shown.value)).catch((error) => {
+                unsaved.value = toFileError(error);
               })
             }
           />
@@ -320,7 +320,7 @@ function SlideView({ conversation, slide, near }: { conversation: number; slide:
  */
 function ViewOnceSlide({ place }: { place: FilePlace }) {
   const blob = useSignal<Blob | undefined>(undefined);
-  const trouble = useSignal<FileError | undefined>(undefined);
+  const problem = useSignal<FileError | undefined>(undefined);
   useEffect(() => {
     const stop = new AbortController();
     const get = () =>
@@ -329,9 +329,9 @@ function ViewOnceSlide({ place }: { place: FilePlace }) {
           blob.value = b;
           saveExpiry(place, 0);
         },
-        (no) => {
-          trouble.value = toFileError(no);
-          if (isFinal(trouble.value)) saveExpiry(place, 0);
+        (error) => {
+          problem.value = toFileError(error);
+          if (isFinal(problem.value)) saveExpiry(place, 0);
           else if (!stop.signal.aborted) setTimeout(get, 1000);
         },
       );
@@ -339,18 +339,18 @@ function ViewOnceSlide({ place }: { place: FilePlace }) {
     return () => stop.abort();
   }, []);
   const src = useObjectUrl(blob.value);
-  const says = !trouble.value
+  const description = !problem.value
     ? strings.loading
-    : isFinal(trouble.value)
+    : isFinal(problem.value)
       ? strings.opened
-      : trouble.value === 'failed'
+      : problem.value === 'failed'
         ? strings.reconnecting
-        : strings.troubles[trouble.value];
+        : strings.troubles[problem.value];
   return src ? (
     <img src={src} alt={t.photo} draggable={false} />
   ) : (
     <span role="status">
-      <span class="file-error">{says}</span>
+      <span class="file-error">{description}</span>
     </span>
   );
 }

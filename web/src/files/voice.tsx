@@ -34,13 +34,21 @@ export function Voice({
   const whole = voice.duration_ms ?? 0;
   const tabIndex = stop ? 0 : -1;
   if (broken)
-    return <FileRow icon="take" name={t.voice} says={strings.download} stop={stop} act={() => void download(place!)} />;
+    return (
+      <FileRow
+        icon="take"
+        name={t.voice}
+        description={strings.download}
+        stop={stop}
+        act={() => void download(place!)}
+      />
+    );
   if (trouble && !url)
     return (
       <FileRow
         icon={errorIcons[trouble]}
         name={t.voice}
-        says={strings.troubles[trouble]}
+        description={strings.troubles[trouble]}
         stop={stop}
         act={isFinal(trouble) ? undefined : again}
       />

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 
-const most = 8;
+const max = 8;
 /** Minimum swipe distance in px. */
 const swipe = 60;
 
@@ -35,7 +35,7 @@ export function useZoom(swiped: (way: number) => void) {
   const by = (factor: number, at?: { x: number; y: number }) => {
     const { left, top, width, height } = stage.current!.getBoundingClientRect();
     const [x, y] = at ? [at.x - left - width / 2, at.y - top - height / 2] : [0, 0];
-    const scale = Math.max(1, Math.min(now.value.scale * factor, most));
+    const scale = Math.max(1, Math.min(now.value.scale * factor, max));
     const k = scale / now.value.scale;
     put({ scale, x: x - (x - now.value.x) * k, y: y - (y - now.value.y) * k });
   };

@@ -95,7 +95,7 @@ function NewFolderButton({ open }: { open: () => void }) {
           <p class="small soft">{strings.limitReached}</p>
           <Lazy
             load={() => import('../premium/prompts.tsx')}
-            what="PremiumHint"
+            name="PremiumHint"
             props={{ limit: 'max_folders' }}
             quiet
           />

@@ -8,10 +8,10 @@ import { matches } from './rules.ts';
 
 export const folderList = userResource<ListFoldersResponse>({
   key: 'folders',
-  first: {},
+  initial: {},
   events: ['FoldersChanged', 'PremiumChanged'],
-  ask: (call) => call('Folders.List', {}),
-  after: (list) => list,
+  fetcher: (call) => call('Folders.List', {}),
+  apply: (list) => list,
 });
 
 export const isInFolder = ({ rules = {} }: ChatFolder, d: Dialog) =>

@@ -37,7 +37,7 @@ export function AdminLog({ conversation }: { conversation: number }) {
   const filter = useSignal<Filter>('all');
   return (
     <>
-      <p class="small soft above">{strings.logSays}</p>
+      <p class="small soft above">{strings.logDescription}</p>
       <Rows>
         <Select
           name={strings.show}
@@ -59,7 +59,7 @@ function LogEntries({ conversation: conversation_id, kinds }: { conversation: nu
       const { acts = [], cursor: next } = await call('Groups.AdminLog', { conversation_id, kinds, cursor, limit: 50 });
       return { items: acts, cursor: next };
     },
-    (there, more) => [...there, ...more],
+    (existing, more) => [...existing, ...more],
   );
   return (
     <>

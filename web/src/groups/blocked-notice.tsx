@@ -11,7 +11,7 @@ import { onEvent } from '../store/sync.ts';
 import { formatList, t } from '../i18n/index.ts';
 
 /** Look up 10 users per request, and check only the 100 most recently blocked. */
-const [atOnce, most] = [10, 100];
+const [atOnce, max] = [10, 100];
 
 async function membersAmong(conversation_id: number, ids: string[]) {
   const here = [];
@@ -23,16 +23,16 @@ async function membersAmong(conversation_id: number, ids: string[]) {
 }
 
 export function BlockedMemberNotice({ dialog: d }: { dialog: Dialog }) {
-  const asked = useSignal<readonly string[]>([]);
+  const requested = useSignal<readonly string[]>([]);
   const moved = useSignal(new Map<string, boolean>()); // Joins (true) and departures (false) since the lookup.
   const all = blocked.value.map((b) => b.user_id!);
   useEffect(() => {
     if (!connected.value) return;
     let current = true;
     moved.value = new Map();
-    membersAmong(d.conversation_id!, all.slice(0, most)).then(
+    membersAmong(d.conversation_id!, all.slice(0, max)).then(
       (here) => {
-        if (current) asked.value = here;
+        if (current) requested.value = here;
       },
       () => {},
     ); // Retried on reconnect.
@@ -50,7 +50,7 @@ export function BlockedMemberNotice({ dialog: d }: { dialog: Dialog }) {
       stop();
     };
   }, [d.conversation_id, connected.value, all.join()]);
-  const ids = all.filter((id) => moved.value.get(id) ?? asked.value.includes(id));
+  const ids = all.filter((id) => moved.value.get(id) ?? requested.value.includes(id));
   if (!ids.length) return null;
   return (
     <p class="chat-notice small" role="status">

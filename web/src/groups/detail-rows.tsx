@@ -13,7 +13,7 @@ import { formatDuration, t } from '../i18n/index.ts';
 export const encryptionRows = () => import('../encryption/details.tsx');
 
 export const Encryption = ({ dialog }: { dialog: Dialog }) =>
-  isEncrypted(dialog.conversation_id) && <Lazy load={encryptionRows} what="EncryptionNote" props={{ dialog }} quiet />;
+  isEncrypted(dialog.conversation_id) && <Lazy load={encryptionRows} name="EncryptionNote" props={{ dialog }} quiet />;
 
 /**
  * Files links to the chat's shared files. It is hidden for pending message requests, so that a stranger's
@@ -55,7 +55,7 @@ export function AutoDelete({ dialog: d }: { dialog: Dialog }) {
   return (
     <Select
       name={t.autoDelete}
-      hint={t.autoDeleteSays}
+      hint={t.autoDeleteDescription}
       now={now}
       among={among}
       set={d.peer || moderates(d, 'CHANGE_SETTINGS') ? set : undefined}

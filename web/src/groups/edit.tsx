@@ -9,7 +9,7 @@ import { usePhotoField } from './photo-field.tsx';
 
 export const editGroupSheet = (group: GetGroupResponse) => () => {
   const name = useSignal(group.name ?? '');
-  const says = useSignal(group.announcement ?? '');
+  const announcementText = useSignal(group.announcement ?? '');
   const photo = usePhotoField(group);
   const save = (e: Event) => {
     e.preventDefault();
@@ -17,7 +17,7 @@ export const editGroupSheet = (group: GetGroupResponse) => () => {
     void enqueue('Groups.Change', {
       conversation_id: group.conversation_id!,
       name: name.value.trim(),
-      announcement: says.value.trim(),
+      announcement: announcementText.value.trim(),
     });
     photo.save(group.conversation_id!);
   };
@@ -45,9 +45,9 @@ export const editGroupSheet = (group: GetGroupResponse) => () => {
             placeholder={t.announcement}
             aria-label={t.announcement}
             dir="auto"
-            value={says.value}
+            value={announcementText.value}
             onInput={(e) => {
-              says.value = e.currentTarget.value;
+              announcementText.value = e.currentTarget.value;
             }}
           />
         </label>

@@ -32,7 +32,7 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
     <>
       <aside class="preview-pane">
         <div class="card">
-          <GroupHeader dialog={d} says={group.value?.announcement}>
+          <GroupHeader dialog={d} description={group.value?.announcement}>
             {may(d, 'change_info') && group.value && (
               <button class="button" onClick={() => openSheet(editGroupSheet(group.value!))}>
                 <Icon name="write" small />
@@ -57,7 +57,7 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
           {group.value && !encrypted && (joinable || (isAdmin(d) && nearbyEnabled.value)) && (
             <Lazy
               load={() => import('../nearby/group-place.tsx')}
-              what="GroupPlace"
+              name="GroupPlace"
               props={{ conversation, admin: isAdmin(d), joinable }}
               quiet
             />
@@ -67,7 +67,7 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
           )}
           <Leave dialog={d} />
         </Rows>
-        <Lazy load={() => import('./member-tabs.tsx')} what="MemberTabs" props={{ dialog: d, group }} />
+        <Lazy load={() => import('./member-tabs.tsx')} name="MemberTabs" props={{ dialog: d, group }} />
       </div>
     </>
   );

@@ -8,11 +8,11 @@ import { memberCountLabel } from './presence.ts';
 
 export function GroupHeader({
   dialog: d,
-  says,
+  description,
   children,
 }: {
   dialog: Dialog;
-  says?: string;
+  description?: string;
   children?: ComponentChildren;
 }) {
   return (
@@ -20,9 +20,9 @@ export function GroupHeader({
       <ChatAvatar dialog={d} size={88} />
       <h2 dir="auto">{titleOf(d)}</h2>
       <p class="small soft">{memberCountLabel(d)}</p>
-      {says && (
+      {description && (
         <p class="bio" dir="auto">
-          {says}
+          {description}
         </p>
       )}
       {children}

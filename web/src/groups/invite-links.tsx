@@ -18,9 +18,9 @@ import { strings } from './strings.ts';
 
 export function InviteLinks({ group }: { group: GetGroupResponse }) {
   const conversation_id = group.conversation_id!;
-  const add = (there: readonly InviteLinkItem[], more: readonly InviteLinkItem[]) => [
-    ...there,
-    ...more.filter((l) => !there.some((o) => o.link_id === l.link_id)),
+  const add = (existing: readonly InviteLinkItem[], more: readonly InviteLinkItem[]) => [
+    ...existing,
+    ...more.filter((l) => !existing.some((o) => o.link_id === l.link_id)),
   ];
   const { items, end } = usePages<InviteLinkItem>(async (cursor) => {
     const { links = [], cursor: next } = await call('Groups.Links', { conversation_id, cursor });
@@ -30,7 +30,7 @@ export function InviteLinks({ group }: { group: GetGroupResponse }) {
     items.value = add([link], items.value ?? []);
   };
   const revoke = (link: InviteLinkItem) => () =>
-    confirm(strings.revokeAsk, strings.revokeSays, strings.revoke, () => {
+    confirm(strings.revokeAsk, strings.revokeDescription, strings.revoke, () => {
       items.value = items.value?.filter((l) => l !== link);
       enqueue('Groups.RevokeLink', { conversation_id, link_id: link.link_id }).catch(() => made(link));
     });
@@ -95,7 +95,7 @@ function NewLink({
 }) {
   const name = useSignal('');
   const seconds = useSignal(durations[2]!);
-  const most = useSignal(0);
+  const max = useSignal(0);
   const approved = useSignal(false);
   const create = (e: Event) => {
     e.preventDefault();
@@ -104,7 +104,7 @@ function NewLink({
       conversation_id,
       name: name.value.trim(),
       until: expiryAfter(seconds.value),
-      max_uses: approved.value ? 0 : most.value,
+      max_uses: approved.value ? 0 : max.value,
       needs_approval: approved.value,
     }).then(
       ({ link }) => made(link!),
@@ -146,10 +146,10 @@ function NewLink({
           {!approved.value && (
             <Select
               name={strings.people}
-              now={most.value}
+              now={max.value}
               among={[1, 10, 100, 1000, 0].map((n) => [n, n ? formatNumber(n) : strings.anyNumber])}
               set={(to) => {
-                most.value = to;
+                max.value = to;
               }}
             />
           )}

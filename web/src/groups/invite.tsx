@@ -7,12 +7,12 @@ import { invite, type InviteResult } from '../store/acquaintances.ts';
 import { Link } from '../components/join-link.tsx';
 import { peoplePickerSheet } from '../components/people-picker.tsx';
 
-/** inviteSheet returns a picker for users to invite. `there` lists the existing members. */
-export const inviteSheet = (conversation: number, there: readonly string[], open: boolean) =>
+/** inviteSheet returns a picker for users to invite. `existing` lists the existing members. */
+export const inviteSheet = (conversation: number, existing: readonly string[], open: boolean) =>
   peoplePickerSheet({
     title: t.invitePeople,
     action: t.add,
-    without: there,
+    without: existing,
     async done(ids) {
       closeSheet();
       try {

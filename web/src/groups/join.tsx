@@ -32,11 +32,11 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
       (r) => {
         group.value = r;
       },
-      (no: KithError) => {
-        if (no.retryable) return;
+      (error: KithError) => {
+        if (error.retryable) return;
         group.value = undefined;
-        refused.value = no.code;
-        back.value = Date.parse(no.params?.until ?? '') || 0;
+        refused.value = error.code;
+        back.value = Date.parse(error.params?.until ?? '') || 0;
       },
     );
   useEffect(
@@ -57,8 +57,8 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
       if (location.hash === toChat(conversation_id)) location.replace(toChat(conversation_id, 'room'));
     };
     if (refused.value === 'not_found')
-      call('Rooms.Get', { conversation_id }).then(toRoom, (no: KithError) => {
-        if (no.code === 'denied') toRoom();
+      call('Rooms.Get', { conversation_id }).then(toRoom, (error: KithError) => {
+        if (error.code === 'denied') toRoom();
       });
   }, [refused.value]);
   useEffect(() => {
@@ -123,7 +123,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
     <section class="main-pane empty">
       {joinable ? (
         <div class="card join-card">
-          <GroupHeader dialog={asDialog(group.value!)} says={group.value!.announcement}>
+          <GroupHeader dialog={asDialog(group.value!)} description={group.value!.announcement}>
             {was && <p class="small soft">{t.parted[was.why](was.name)}</p>}
             {invited && (
               <p class="small">
@@ -154,7 +154,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
                 ? back.value
                   ? strings.comeBack(formatFutureTime(back.value))
                   : t.onlyByAdmin
-                : !was && (link ? strings.deadLinkSays : t.notHereSays)}
+                : !was && (link ? strings.deadLinkDescription : t.notHereDescription)}
             </p>
             <a class="button" href="#/">
               {t.backToChats}

@@ -24,7 +24,10 @@ export function Leave({ dialog: d }: { dialog: Dialog }) {
       </li>
     );
   return (
-    <ActionRow name={words.name} act={() => confirm(words.ask, words.says, words.name, () => end('Groups.Leave', d))} />
+    <ActionRow
+      name={words.name}
+      act={() => confirm(words.ask, words.description, words.name, () => end('Groups.Leave', d))}
+    />
   );
 }
 
@@ -33,7 +36,7 @@ export function Dissolve({ dialog: d }: { dialog: Dialog }) {
   return (
     <ActionRow
       name={words.name}
-      act={() => confirm(words.ask, t.dissolveSays, words.name, () => end('Groups.Dissolve', d))}
+      act={() => confirm(words.ask, t.dissolveDescription, words.name, () => end('Groups.Dissolve', d))}
     />
   );
 }

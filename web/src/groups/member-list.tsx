@@ -108,9 +108,11 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
     return { items: mergeMembers(staff, members), cursor: next };
   }, mergeMembers);
   const happens = (event: Event) => {
-    const there = items.value;
-    if (there)
-      items.value = applyEvent(there, event).filter((m) => !words || there.some((old) => old.user_id === m.user_id)); // Don't add new members to search results.
+    const existing = items.value;
+    if (existing)
+      items.value = applyEvent(existing, event).filter(
+        (m) => !words || existing.some((old) => old.user_id === m.user_id),
+      ); // Don't add new members to search results.
   };
   useEffect(
     () =>
@@ -283,7 +285,8 @@ function resigning({ group, member: { user_id = '', role, roles = [] }, renew }:
     {
       icon: 'down',
       name: strings.resign,
-      act: () => confirm(strings.resign, strings.resignSays, strings.resign, () => void act().then(renew, renew)),
+      act: () =>
+        confirm(strings.resign, strings.resignDescription, strings.resign, () => void act().then(renew, renew)),
     },
   ];
 }
@@ -314,7 +317,7 @@ function itemsFor({ group, member: m, happens, renew }: MemberRowProps): MenuIte
       !isBot(user_id) && {
         icon: 'flag',
         name: t.makeOwner,
-        act: () => confirm(t.makeOwnerAsk(name), t.makeOwnerSays, t.makeOwner, () => appoint('OWNER')),
+        act: () => confirm(t.makeOwnerAsk(name), t.makeOwnerDescription, t.makeOwner, () => appoint('OWNER')),
       },
     human && can('MANAGE_ROLES') && { icon: 'star', name: strings.rolesAndTitle, act: sheet('askRoles') },
     human && can('RESTRICT') && { icon: 'quiet', name: strings.restrict, act: sheet('askRestrict') },

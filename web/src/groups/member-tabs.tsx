@@ -65,16 +65,16 @@ export function MemberTabs({
         <p class="small soft below">{strings.originals(formatDuration(now.originals_kept_ms / 1000))}</p>
       ) : null}
       {part === 'requests' && (
-        <Lazy load={() => import('./requests.tsx')} what="JoinRequests" props={{ group: now! }} />
+        <Lazy load={() => import('./requests.tsx')} name="JoinRequests" props={{ group: now! }} />
       )}
       {part === 'links' && (
-        <Lazy load={() => import('./invite-links.tsx')} what="InviteLinks" props={{ group: now! }} />
+        <Lazy load={() => import('./invite-links.tsx')} name="InviteLinks" props={{ group: now! }} />
       )}
-      {part === 'roles' && <Lazy load={() => import('./roles.tsx')} what="CustomRoles" props={{ group: now! }} />}
+      {part === 'roles' && <Lazy load={() => import('./roles.tsx')} name="CustomRoles" props={{ group: now! }} />}
       {part === 'rules' && <Rules dialog={d} group={group} />}
       {part === 'removed' && <RemovedMembers conversation={d.conversation_id!} />}
       {part === 'log' && (
-        <Lazy load={() => import('./admin-log.tsx')} what="AdminLog" props={{ conversation: d.conversation_id! }} />
+        <Lazy load={() => import('./admin-log.tsx')} name="AdminLog" props={{ conversation: d.conversation_id! }} />
       )}
     </>
   );

@@ -7,8 +7,8 @@ export const rankOf = (m: GroupMember) => rank[m.role ?? 'MEMBER'];
 
 /** mergeMembers appends `more` to `people`, skipping duplicates. */
 export function mergeMembers(people: readonly GroupMember[], more: readonly GroupMember[]): readonly GroupMember[] {
-  const there = new Set(people.map((m) => m.user_id));
-  const fresh = more.filter((m) => !there.has(m.user_id));
+  const existing = new Set(people.map((m) => m.user_id));
+  const fresh = more.filter((m) => !existing.has(m.user_id));
   return fresh.length ? [...people, ...fresh] : people;
 }
 

@@ -38,8 +38,8 @@ const opening =
         call('Groups.GetMembers', { conversation_id, user_ids: [user_id] }),
       ]);
       openSheet(() => <What group={group} member={members?.[0] ?? { user_id }} done={done} />);
-    } catch (no) {
-      lastError.value = (no as Error).message;
+    } catch (error) {
+      lastError.value = (error as Error).message;
     }
   };
 
@@ -120,7 +120,7 @@ function Restrict({ group, member: { user_id = '', restriction }, done }: Props)
   return (
     <Sheet title={strings.restrictAsk(nameOf(person(user_id)))}>
       <div class="form scroll">
-        <p class="small soft">{strings.restrictSays}</p>
+        <p class="small soft">{strings.restrictDescription}</p>
         <ul class="rows">
           <DurationPicker seconds={seconds} until={restriction?.until} />
           <Switch
@@ -180,7 +180,7 @@ function Ban({ group, member: { user_id = '' }, done }: Props) {
     <Sheet title={t.removeAsk(nameOf(person(user_id)))}>
       <div class="form scroll">
         <p class="soft">
-          {group.type === 'TRIBE' ? strings.banSays : t.removeSays}{' '}
+          {group.type === 'TRIBE' ? strings.banDescription : t.removeDescription}{' '}
           {seconds.value ? strings.backAfter(formatDuration(seconds.value)) : strings.backIfAllowed}
         </p>
         <ul class="rows">

@@ -25,12 +25,12 @@ export function Modes({ dialog: d }: { dialog: Dialog }) {
   return (
     <>
       {info && !hasPosts(d) && !isBot(d.peer) && (
-        <Switch name={t.discreet} hint={t.discreetSays} on={Boolean(info.discreet)} set={discreet} />
+        <Switch name={t.discreet} hint={t.discreetDescription} on={Boolean(info.discreet)} set={discreet} />
       )}
       {info && (d.peer || moderates(d, 'CHANGE_SETTINGS')) && (
         <Switch
           name={t.protect}
-          hint={others ? t.protectedByOther : t.protectSays}
+          hint={others ? t.protectedByOther : t.protectDescription}
           on={Boolean(d.peer ? info.protected_by_me : info.protected)}
           set={protect}
         />
@@ -49,5 +49,5 @@ export function Hide({ dialog: d, name }: { dialog: Dialog; name: string }) {
     }));
     enqueue('Dialogs.SetHidden', { conversation_id, hidden }).catch(scheduleSync);
   };
-  return <Switch name={name} hint={t.hideSays} on={Boolean(d.settings?.hidden)} set={hide} />;
+  return <Switch name={name} hint={t.hideDescription} on={Boolean(d.settings?.hidden)} set={hide} />;
 }

@@ -40,11 +40,11 @@ export function NewChat({ group = false }) {
 }
 
 function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () => void }) {
-  const sought = useSignal('');
-  const link = parseGroupLink(sought.value);
-  const { chats } = usePublicSuggestions(link || chosen.value.length ? '' : sought.value);
+  const query = useSignal('');
+  const link = parseGroupLink(query.value);
+  const { chats } = usePublicSuggestions(link || chosen.value.length ? '' : query.value);
   const publicRows = chats.map((chat) => <PublicChatRow key={chat.conversation_id} chat={chat} />);
-  if (isSpambot(sought.value)) publicRows.unshift(<SpambotRow key="spambot" />);
+  if (isSpambot(query.value)) publicRows.unshift(<SpambotRow key="spambot" />);
   const only = chosen.value.length === 1 ? chosen.value[0] : undefined;
   const leave = (act: () => void) => () => {
     closeSheet();
@@ -56,7 +56,7 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
     <Sheet title={t.newChatTitle}>
       <PeoplePicker
         chosen={chosen}
-        sought={sought}
+        sought={query}
         hint={t.nameOrLink}
         otherRows={publicRows}
         done={link ? follow : only ? write : next}
@@ -123,8 +123,8 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
       closeSheet();
       navigate(toChat(conversation_id));
       if (chosen.length) showInviteResult(conversation_id, await invite(conversation_id, chosen), joinable);
-    } catch (no) {
-      refused.value = (no as KithError).message;
+    } catch (error) {
+      refused.value = (error as KithError).message;
       busy.value = false;
     }
   };
@@ -147,7 +147,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
             </button>
           ))}
         </div>
-        <p class="small soft">{channel.value ? t.channelSays : t.groupSays}</p>
+        <p class="small soft">{channel.value ? t.channelDescription : t.groupDescription}</p>
         {photo.field}
         <label class="field">
           <input
@@ -165,7 +165,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
           {(canEncrypt || encrypted) && (
             <Switch
               name={t.encryptGroup}
-              hint={t.encryptGroupSays}
+              hint={t.encryptGroupDescription}
               on={encrypted}
               set={(on) => {
                 wantsEncryption.value = on;
@@ -175,7 +175,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
           {!encrypted && (
             <Switch
               name={t.openToAll}
-              hint={channel.value ? t.openChannelSays : t.openToAllSays}
+              hint={channel.value ? t.openChannelDescription : t.openToAllDescription}
               on={open.value}
               set={(on) => {
                 open.value = on;

@@ -25,12 +25,12 @@ export function useOnlineCount(d: Dialog) {
 
 async function lookAround({ conversation_id = 0, info }: Dialog) {
   if (info?.type !== 'GROUP' || (info.members ?? 0) > few) return;
-  const there = others(conversation_id);
-  if (there.value.length + 1 !== info.members) {
+  const memberIds = others(conversation_id);
+  if (memberIds.value.length + 1 !== info.members) {
     const { members = [] } = await call('Groups.Members', { conversation_id, limit: few });
-    there.value = members.map((m) => m.user_id!).filter((id) => id !== me.value);
+    memberIds.value = members.map((m) => m.user_id!).filter((id) => id !== me.value);
   }
-  subscribePresence(conversation_id, there.value);
+  subscribePresence(conversation_id, memberIds.value);
 }
 
 /** memberCountLabel returns a label such as "12 members, 3 online". */
@@ -40,8 +40,8 @@ export function memberCountLabel(d: Dialog): string {
   if (d.info?.type === 'CHANNEL') return t.subscribers(members);
   if (d.info?.page_of)
     return t.followers(d.info.role === 'OWNER' ? members - 1 : (person(d.info.page_of).followers ?? 0));
-  const there = others(d.conversation_id!).value.filter((id) => person(id).presence?.online).length;
-  return there ? t.membersThere(members, there + 1) : t.members(members); // Add 1 for the current user.
+  const online = others(d.conversation_id!).value.filter((id) => person(id).presence?.online).length;
+  return online ? t.membersThere(members, online + 1) : t.members(members); // Add 1 for the current user.
 }
 
 /** Departure records why the user is no longer in a chat. If `unsaid` is set, no explanation is shown. */

@@ -47,7 +47,7 @@ export function PublicChat({ group, recheck, children }: Props) {
   const about = () => (
     <Sheet title={`@${group.username}`}>
       <div class="scroll">
-        <GroupHeader dialog={d} says={group.announcement} />
+        <GroupHeader dialog={d} description={group.announcement} />
         <ul class="rows">
           <PublicLink group={group} />
           <ReportRow conversation_id={conversation} />

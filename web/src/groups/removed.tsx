@@ -16,7 +16,7 @@ export function RemovedMembers({ conversation: conversation_id }: { conversation
       const { users = [], cursor: next } = await call('Groups.Bans', { conversation_id, cursor });
       return { items: users, cursor: next };
     },
-    (there, more) => [...there, ...more],
+    (existing, more) => [...existing, ...more],
   );
   const allow = (user: BannedUser) => {
     const before = items.value;
@@ -27,7 +27,7 @@ export function RemovedMembers({ conversation: conversation_id }: { conversation
   };
   return (
     <>
-      <p class="small soft above">{t.removedSays}</p>
+      <p class="small soft above">{t.removedDescription}</p>
       {items.value?.length === 0 ? (
         <p class="soft">{t.nobody}</p>
       ) : (

@@ -62,15 +62,15 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
     (old.id
       ? enqueue('Groups.ChangeRole', { ...request, role_id: old.id })
       : enqueue('Groups.CreateRole', request)
-    ).then(closeSheet, (no: Error) => {
+    ).then(closeSheet, (error: Error) => {
       busy.value = false;
-      refused.value = no.message;
+      refused.value = error.message;
     });
   };
   const remove = () =>
     confirm(
       strings.deleteRoleAsk(old.name!),
-      strings.deleteRoleSays,
+      strings.deleteRoleDescription,
       strings.deleteRole,
       () => void enqueue('Groups.DeleteRole', { conversation_id, role_id: old.id }),
     );
@@ -151,9 +151,9 @@ function ChangePreview({
   return (
     <div class="outcome small" role="status" tabIndex={0}>
       {refused && <p class="error-text">{refused}</p>}
-      {lines.map(([kind, says, rights]) => (
-        <p key={says} class={kind}>
-          <b>{says}</b> {rightNames(rights)}
+      {lines.map(([kind, description, rights]) => (
+        <p key={description} class={kind}>
+          <b>{description}</b> {rightNames(rights)}
         </p>
       ))}
       {!lines.length && <p class="soft">{strings.noChange}</p>}

@@ -18,15 +18,15 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
   const conversation_id = d.conversation_id!;
   const now = group.value!;
   const channel = now.type === 'CHANNEL';
-  const show = (what: Partial<GetGroupResponse>, asked: Promise<unknown>) => {
+  const show = (what: Partial<GetGroupResponse>, request: Promise<unknown>) => {
     group.value = { ...now, ...what };
-    asked.catch(() => {
+    request.catch(() => {
       group.value = now;
     });
   };
   const change = (what: Partial<GetGroupResponse>, request: object = what) =>
     show(what, enqueue('Groups.Change', { conversation_id, ...request }));
-  const least: [Role, string][] = [
+  const min: [Role, string][] = [
     ['MEMBER', channel ? t.subscribersTitle : t.everybody],
     ['ADMIN', t.admins],
     ['OWNER', t.onlyOwner],
@@ -35,7 +35,7 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
     <Select
       name={t.mayDo[act]}
       now={now.permissions?.[act] ?? 'MEMBER'}
-      among={channel && act === 'send' ? least.slice(1) : least}
+      among={channel && act === 'send' ? min.slice(1) : min}
       set={(role) => change({ permissions: { ...now.permissions, [act]: role } }, { permissions: { [act]: role } })}
     />
   );
@@ -56,7 +56,7 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
         {now.type === 'GROUP' && (
           <Select
             name={strings.settings.slow_mode_seconds}
-            hint={strings.slowModeSays}
+            hint={strings.slowModeDescription}
             now={now.slow_mode_seconds ?? 0}
             among={[...new Set([...slowModeIntervals, now.slow_mode_seconds ?? 0])].map(
               (s) => [s, s ? formatDuration(s) : strings.off] as const,
@@ -67,7 +67,7 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
         {channel && (
           <Switch
             name={t.signatures}
-            hint={t.signaturesSays}
+            hint={t.signaturesDescription}
             on={Boolean(now.signatures)}
             set={(on) => show({ signatures: on }, enqueue('Channels.Change', { conversation_id, signatures: on }))}
           />
@@ -76,7 +76,7 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
       {channel && (
         <Lazy
           load={() => import('../sponsored/topic.tsx')}
-          what="ChannelTopicSettings"
+          name="ChannelTopicSettings"
           props={{ conversation_id }}
           quiet
         />
@@ -98,14 +98,14 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
           <Rows>
             <Switch
               name={t.openToAll}
-              hint={channel ? t.openChannelSays : t.openToAllSays}
+              hint={channel ? t.openChannelDescription : t.openToAllDescription}
               on={now.join_rule === 'OPEN'}
               set={(on) => change({ join_rule: on ? 'OPEN' : now.username ? 'BY_REQUEST' : 'INVITED' })}
             />
             {now.join_rule !== 'OPEN' && (
               <Switch
                 name={strings.byRequest}
-                hint={strings.byRequestSays}
+                hint={strings.byRequestDescription}
                 on={now.join_rule === 'BY_REQUEST'}
                 set={(on) => change({ join_rule: on ? 'BY_REQUEST' : now.username ? 'OPEN' : 'INVITED' })}
               />
@@ -113,7 +113,7 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
             {!now.username && !now.encrypted && (
               <Switch
                 name={t.oldMessages}
-                hint={t.oldMessagesSays}
+                hint={t.oldMessagesDescription}
                 on={!now.history_hidden}
                 set={(on) => change({ history_hidden: !on })}
               />

@@ -91,7 +91,7 @@ function Entry({
           {attachments && (
             <Lazy
               load={() => import('../cases/evidence.tsx')}
-              what="CaseAttachments"
+              name="CaseAttachments"
               props={{ attachments, caseId }}
               quiet
             />
@@ -103,7 +103,7 @@ function Entry({
         <CaseBubble variant="outlined" title={strings.yourContent} at={evidence?.sent_at}>
           <Lazy
             load={() => import('../cases/evidence.tsx')}
-            what="EvidenceContent"
+            name="EvidenceContent"
             props={{ evidence: evidence ?? {}, caseId }}
             quiet
           />

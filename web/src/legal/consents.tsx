@@ -19,9 +19,9 @@ import { strings } from './strings.ts';
  * wordsOf returns a purpose's localized name and description. Custom purposes fall back to the server's
  * English text.
  */
-function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { name: string; says: string }>) {
+function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { name: string; description: string }>) {
   const known = words[purpose];
-  return { name: known?.name ?? purpose, hint: known?.says ?? about };
+  return { name: known?.name ?? purpose, hint: known?.description ?? about };
 }
 
 const ofNearby = ({ purpose }: ConsentItem) =>
@@ -51,28 +51,28 @@ export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: 
 
 async function setConsent(consent: ConsentItem, on: boolean) {
   const { purpose, version } = consent;
-  if (!on) return consents.does('Consents.Withdraw', { purpose });
+  if (!on) return consents.mutate('Consents.Withdraw', { purpose });
   if (purpose === crossBorderPurpose) await askCrossBorder();
-  else if (await confirmTransfer(consent)) return consents.does('Consents.Give', { purpose, version });
+  else if (await confirmTransfer(consent)) return consents.mutate('Consents.Give', { purpose, version });
   return consents.refresh(); // This resets the switch if the user declined.
 }
 
 export function Consents() {
-  const asked = consents.value.filter(
+  const requested = consents.value.filter(
     (c) => !forAdults(c) || (ofNearby(c) ? nearbyEnabled.value : !isMinor()) || c.given,
   ); // Always list active consents, so that they can be withdrawn.
-  if (!asked.length) return null;
+  if (!requested.length) return null;
   const set = (consent: ConsentItem, on: boolean) => void setConsent(consent, on).catch(() => {}); // The outbox reports the error.
   return (
     <>
       <h2>{strings.yourConsent}</h2>
       <Rows>
-        {asked.map((c) => (
+        {requested.map((c) => (
           <Switch key={c.purpose} {...wordsOf(c, strings.purposes)} on={Boolean(c.given)} set={(on) => set(c, on)} />
         ))}
         <li>
           <button class="wide" aria-haspopup="dialog" onClick={() => openSheet(ConsentHistory)}>
-            <RowLabel name={strings.ledger} hint={strings.ledgerSays} />
+            <RowLabel name={strings.ledger} hint={strings.ledgerDescription} />
             <span class="value">
               <Icon name="next" small />
             </span>

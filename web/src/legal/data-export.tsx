@@ -17,7 +17,7 @@ import { DeleteAccount } from './delete-account.tsx';
 import { downloadOwnExport } from '../api/download.ts';
 import { strings } from './strings.ts';
 
-const stop = () => exportState.does('Accounts.StopExport', {});
+const stop = () => exportState.mutate('Accounts.StopExport', {});
 
 const settle = () => {
   dismissExportWarning();
@@ -28,7 +28,7 @@ const settle = () => {
 export const warnOfExport = ({ from }: ExportTimes) =>
   openSheet(() => (
     <Sheet title={strings.copyAsked}>
-      <p class="soft pad">{strings.copyAskedSays(formatDateTime(from!))}</p>
+      <p class="soft pad">{strings.copyAskedDescription(formatDateTime(from!))}</p>
       <footer class="form-actions">
         <button class="button" onClick={settle}>
           {strings.itWasMe}
@@ -43,7 +43,7 @@ export const warnOfExport = ({ from }: ExportTimes) =>
 const signOutOthers = () =>
   confirm(
     strings.copyStopped,
-    strings.copyStoppedSays,
+    strings.copyStoppedDescription,
     t.signOutOthers,
     () => void enqueue('Devices.SignOut', { all_others: true }).catch(() => {}),
   );
@@ -51,7 +51,7 @@ const signOutOthers = () =>
 export const warnOfOperatorExport = (at: number) =>
   openSheet(() => (
     <Sheet title={strings.copyTaken}>
-      <p class="soft pad">{strings.copyTakenSays(formatDateTime(at))}</p>
+      <p class="soft pad">{strings.copyTakenDescription(formatDateTime(at))}</p>
       <footer class="form-actions">
         <button class="button" onClick={settle}>
           {t.understood}
@@ -70,7 +70,7 @@ export const DataExport = () => (
     online={connected.value}
     canImport={!inPortal}
     refresh={exportState.refresh}
-    does={(method) => void exportState.does(method, {}).then(exportState.refresh, () => {})}
+    perform={(method) => void exportState.mutate(method, {}).then(exportState.refresh, () => {})}
     fails={(why) => {
       lastError.value = why;
     }}
@@ -80,7 +80,7 @@ export const DataExport = () => (
 /** DataExportOverHttp is DataExport for users who cannot open a socket, such as suspended users. */
 export function DataExportOverHttp({ fails }: Pick<Props, 'fails'>) {
   const now = useSignal<GetExportResponse | undefined>(undefined);
-  const failed = (no: Error) => fails(no.message || t.notLoadedWhy);
+  const failed = (error: Error) => fails(error.message || t.notLoadedWhy);
   const refresh = () =>
     void httpCall('Accounts.GetExport', {}).then((reply) => {
       now.value = reply;
@@ -92,7 +92,7 @@ export function DataExportOverHttp({ fails }: Pick<Props, 'fails'>) {
         now={now.value}
         online
         refresh={refresh}
-        does={(method) => void httpCall(method, { request_id: randomId() }).then(refresh, failed)}
+        perform={(method) => void httpCall(method, { request_id: randomId() }).then(refresh, failed)}
         fails={fails}
       />
     )
@@ -107,11 +107,11 @@ interface Props {
   online: boolean;
   canImport?: boolean;
   refresh(): void;
-  does(method: 'Accounts.Export' | 'Accounts.StopExport'): void;
+  perform(method: 'Accounts.Export' | 'Accounts.StopExport'): void;
   fails(why: string): void;
 }
 
-function Card({ now: { times, next_allowed_at: again }, online, canImport, refresh, does, fails }: Props) {
+function Card({ now: { times, next_allowed_at: again }, online, canImport, refresh, perform, fails }: Props) {
   const arrived = useSignal(-1);
   const ready = times && times.from! <= serverNow();
   const wait = times && !ready ? times.from! - serverNow() : 0;
@@ -142,7 +142,7 @@ function Card({ now: { times, next_allowed_at: again }, online, canImport, refre
               ? strings.copyWaits(formatDateTime(times.from!))
               : again
                 ? strings.copyAgain(formatDateTime(again))
-                : strings.yourDataSays}
+                : strings.yourDataDescription}
       </p>
       <div>
         {ready ? (
@@ -152,14 +152,18 @@ function Card({ now: { times, next_allowed_at: again }, online, canImport, refre
           </button>
         ) : (
           !times && (
-            <button class="button little" disabled={!online || Boolean(again)} onClick={() => does('Accounts.Export')}>
+            <button
+              class="button little"
+              disabled={!online || Boolean(again)}
+              onClick={() => perform('Accounts.Export')}
+            >
               <Icon name="take" small />
               {strings.getCopy}
             </button>
           )
         )}
         {times && arrived.value < 0 && (
-          <button class="button little" onClick={() => does('Accounts.StopExport')}>
+          <button class="button little" onClick={() => perform('Accounts.StopExport')}>
             {strings.stopCopy}
           </button>
         )}

@@ -43,8 +43,8 @@ export function DeleteAccount() {
       (m) => {
         means.value = m;
       },
-      (no: KithError) => {
-        refused.value = no.message || t.notLoadedWhy;
+      (error: KithError) => {
+        refused.value = error.message || t.notLoadedWhy;
       },
     );
   }, []);
@@ -60,8 +60,8 @@ export function DeleteAccount() {
     busy.value = true;
     ask()('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: me.value })
       .then(({ erased_at }) => (erased_at ? closeSheet() : leave())) // With a grace period, RequiredSteps takes over.
-      .catch((no: KithError) => {
-        refused.value = no.message || t.notLoadedWhy;
+      .catch((error: KithError) => {
+        refused.value = error.message || t.notLoadedWhy;
         busy.value = false;
       });
   };

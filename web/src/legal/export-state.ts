@@ -9,10 +9,11 @@ import { userResource } from '../store/resource.ts';
 /** exportState holds the times at which the export can be downloaded or a new one can be requested. */
 export const exportState = userResource<GetExportResponse>({
   key: 'copy',
-  first: {},
+  initial: {},
   events: ['ExportRequested', 'ExportStopped', 'ExportDownloaded'],
-  ask: (call) => call('Accounts.GetExport', {}),
-  after: (there, { method }) => (method === 'Accounts.StopExport' ? { operator_at: there.operator_at } : there),
+  fetcher: (call) => call('Accounts.GetExport', {}),
+  apply: (existing, { method }) =>
+    method === 'Accounts.StopExport' ? { operator_at: existing.operator_at } : existing,
 });
 
 const place = 'kith-copy';

@@ -71,7 +71,7 @@ export function Guardian() {
             </b>
           </li>
         </ul>
-        <p class="soft">{given.value ? strings.needGuardianSays : strings.otherGuardianSays}</p>
+        <p class="soft">{given.value ? strings.needGuardianDescription : strings.otherGuardianDescription}</p>
         <div aria-live="polite">
           {given.value && (
             <>
@@ -111,8 +111,8 @@ export function Wards() {
       openSheet(Wards);
       code.value = whose.value = '';
       purposes.value = [];
-    } catch (no) {
-      refused.value = (no as KithError).message;
+    } catch (error) {
+      refused.value = (error as KithError).message;
       lastError.value = ''; // The form shows the error instead.
     }
   };
@@ -142,7 +142,7 @@ export function Wards() {
         {whose.value && (
           <p>
             <b dir="auto">{strings.whoseCode(nameOf(person(whose.value)))}</b>{' '}
-            <span class="soft">{strings.allowChildSays}</span>
+            <span class="soft">{strings.allowChildDescription}</span>
           </p>
         )}
         {whose.value && (

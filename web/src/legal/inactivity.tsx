@@ -22,13 +22,13 @@ interface Account {
 
 const account = userResource<Account | undefined>({
   key: 'account',
-  first: undefined,
+  initial: undefined,
   events: [],
-  ask: (call) => call('Accounts.Get', {}),
-  after: (there, { method, request }) =>
-    there && method === 'Accounts.SetIdleDays'
-      ? { ...there, idle_days: request.days || there.default_idle_days }
-      : there,
+  fetcher: (call) => call('Accounts.Get', {}),
+  apply: (existing, { method, request }) =>
+    existing && method === 'Accounts.SetIdleDays'
+      ? { ...existing, idle_days: request.days || existing.default_idle_days }
+      : existing,
 });
 
 export function InactivitySetting() {
@@ -42,10 +42,10 @@ export function InactivitySetting() {
     <Rows>
       <Select
         name={strings.idle}
-        hint={strings.idleSays}
+        hint={strings.idleDescription}
         now={now}
         among={among}
-        set={(days) => void account.does('Accounts.SetIdleDays', { days }).catch(() => {})}
+        set={(days) => void account.mutate('Accounts.SetIdleDays', { days }).catch(() => {})}
       />
     </Rows>
   );

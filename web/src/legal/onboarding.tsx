@@ -62,8 +62,8 @@ export function RequiredSteps() {
         if (step) now.value = step;
         else location.reload();
       })
-      .catch((no: KithError) => {
-        refused.value = no.message || t.notLoadedWhy;
+      .catch((error: KithError) => {
+        refused.value = error.message || t.notLoadedWhy;
       });
   };
   useEffect(() => go(Promise.resolve()), []);
@@ -85,7 +85,7 @@ export function RequiredSteps() {
           <h1>{strings.suspended}</h1>
           <Lazy
             load={() => import('../help/account-status.tsx')}
-            what="SuspendedAccount"
+            name="SuspendedAccount"
             props={{ onReinstated: () => go(Promise.resolve()) }}
           />
           {runBy}
@@ -95,7 +95,7 @@ export function RequiredSteps() {
       {step?.is === 'KEEP_ACCOUNT' && (
         <>
           <h1>{strings.accountEnds}</h1>
-          <p class="soft">{strings.accountEndsSays(formatDateTime(step.until))}</p>
+          <p class="soft">{strings.accountEndsDescription(formatDateTime(step.until))}</p>
           <button
             class="button main"
             onClick={() => go(httpCall('Accounts.CancelDelete', { request_id: `keep ${Date.now()}` }))}
@@ -116,7 +116,7 @@ export function RequiredSteps() {
         <>
           <h1>{strings.tooYoung}</h1>
           <p class="soft">{step.until > 0 && strings.askAgain(formatDateTime(step.until))}</p>
-          <Lazy load={() => import('../help/help.tsx')} what="Help" props={{}} />
+          <Lazy load={() => import('../help/help.tsx')} name="Help" props={{}} />
           {runBy}
         </>
       )}
@@ -131,7 +131,7 @@ export function RequiredSteps() {
       {step?.is === 'HAVE_GUARDIAN' && (
         <>
           <h1>{strings.needGuardian}</h1>
-          <p class="soft">{strings.needGuardianSays}</p>
+          <p class="soft">{strings.needGuardianDescription}</p>
           <p class="code" aria-live="polite">
             {step.code}
           </p>

@@ -189,7 +189,7 @@ function AllShares({ conversation }: { conversation: number }) {
           <Rows>
             <Select
               name={strings.tellNear}
-              hint={strings.tellNearSays}
+              hint={strings.tellNearDescription}
               now={alertRadius(sent)}
               set={(m) => setAlertRadius(sent, m)}
               among={[[0, strings.never], ...nearChoices.map((m) => [m, formatDistance(m / 1000)] as const)]}

@@ -89,7 +89,7 @@ export function setAlertRadius(item: Item, metres: number) {
  * which can drop even the first point of a new live location.
  */
 const said = new Map<number, SentPoint & { seq: number; near: number }>();
-const asked = { at: 0, running: false };
+const lastRequest = { at: 0, running: false };
 
 /**
  * waits reports whether a live location needs an update ahead of schedule: it is new, its alert radius
@@ -107,19 +107,23 @@ function waits(item: Item): boolean {
 async function report() {
   const urgent = !locationError.value && reported.value.some(waits);
   if (!reported.value.length) locationError.value = undefined;
-  if (asked.running || !reported.value.length || (!urgent && Math.abs(Date.now() - asked.at) < sendPolicy.soonest))
+  if (
+    lastRequest.running ||
+    !reported.value.length ||
+    (!urgent && Math.abs(Date.now() - lastRequest.at) < sendPolicy.soonest)
+  )
     return;
-  asked.running = true;
+  lastRequest.running = true;
   const point = await locate().catch((why: Failure) => {
     locationError.value = why;
   });
-  Object.assign(asked, { at: Date.now(), running: false });
+  Object.assign(lastRequest, { at: Date.now(), running: false });
   if (!point) return;
   locationError.value = undefined;
   for (const item of reported.value) {
     // `reported` is read again here because the user may have stopped sharing while we were locating.
     const [conversation_id, seq] = [item.conversation_id!, item.seq!];
-    const [last, next] = [said.get(conversation_id), { point, near: alertRadius(item), at: asked.at, seq }];
+    const [last, next] = [said.get(conversation_id), { point, near: alertRadius(item), at: lastRequest.at, seq }];
     if (!waits(item) && !(last?.seq === seq && isDue(last, next))) continue;
     said.set(conversation_id, next);
     call('Live.Move', { conversation_id, seq, point, near_m: next.near }).catch(() => {}); // Another update follows within a minute.

@@ -37,15 +37,15 @@ const heard = { count: 0, last: new Map<string, number>() };
 
 async function ask(conversation: number, through: number) {
   const before = heard.count;
-  const { live = [] } = await call('Live.List', { conversation_id: conversation }).catch((no: KithError) => {
-    if (no.code !== 'not_found' && no.code !== 'denied') throw no;
+  const { live = [] } = await call('Live.List', { conversation_id: conversation }).catch((error: KithError) => {
+    if (error.code !== 'not_found' && error.code !== 'denied') throw error;
     return { live: [] }; // The user is no longer in the chat.
   });
-  const there = shares(conversation);
+  const existing = shares(conversation);
   const list = live.flatMap((item: LiveItem): Share[] => {
     const [seq, old, last] = [
       item.seq!,
-      there.value.list.find((s) => s.seq === item.seq),
+      existing.value.list.find((s) => s.seq === item.seq),
       heard.last.get(`${conversation}/${item.seq}`) ?? 0,
     ];
     if (last === Infinity) return [];
@@ -55,7 +55,7 @@ async function ask(conversation: number, through: number) {
       item.point ? moved({ ...item, seq, trail: old?.trail ?? [] }, item.point, item.at) : { ...item, seq, trail: [] },
     ];
   });
-  there.value = { list, through: Math.max(there.value.through, through, ...list.map((s) => s.seq)) };
+  existing.value = { list, through: Math.max(existing.value.through, through, ...list.map((s) => s.seq)) };
 }
 
 const moved = (share: Share, point: LivePoint, at?: number): Share => ({
@@ -81,9 +81,9 @@ function refresh(conversation: number, through = 0) {
 }
 
 export function removeShare(conversation: number, seq: number) {
-  const there = shares(conversation);
+  const existing = shares(conversation);
   heard.last.set(`${conversation}/${seq}`, Infinity);
-  there.value = { ...there.value, list: there.value.list.filter((s) => s.seq !== seq) };
+  existing.value = { ...existing.value, list: existing.value.list.filter((s) => s.seq !== seq) };
 }
 
 onEvent((event) => {
@@ -91,12 +91,12 @@ onEvent((event) => {
   if (event.type === 'PrivacyChanged' || event.type === 'ContactChanged')
     for (const conversation of shown.keys()) refresh(conversation); // `unseen` may have changed.
   if (event.type !== 'LiveMoved') return;
-  const [there, { seq }] = [shares(event.conversation!), event.body];
-  const { list } = there.value;
+  const [existing, { seq }] = [shares(event.conversation!), event.body];
+  const { list } = existing.value;
   heard.last.set(`${event.conversation}/${seq}`, ++heard.count);
   if (list.some((s) => s.seq === seq))
-    there.value = {
-      ...there.value,
+    existing.value = {
+      ...existing.value,
       list: list.map((s) => (s.seq === seq ? moved(s, event.body.point ?? {}, event.at) : s)),
     };
   else if (shown.has(event.conversation!)) refresh(event.conversation!); // The signal arrived before the Live.List response.
@@ -121,11 +121,11 @@ export function isStale(share: Share): boolean {
 
 setInterval(() => {
   minuteTick.value++;
-  for (const [conversation, there] of shares.all()) {
-    if (!shown.has(conversation)) there.value = { list: [], through: 0 };
+  for (const [conversation, existing] of shares.all()) {
+    if (!shown.has(conversation)) existing.value = { list: [], through: 0 };
     else if (!connected.value)
-      there.value = { ...there.value, list: there.value.list.filter((s) => s.until! > serverNow()) };
-    else if (there.value.list.length) refresh(conversation); // Poll, because signals can be lost.
+      existing.value = { ...existing.value, list: existing.value.list.filter((s) => s.until! > serverNow()) };
+    else if (existing.value.list.length) refresh(conversation); // Poll, because signals can be lost.
   }
 }, 60_000);
 

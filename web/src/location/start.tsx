@@ -24,9 +24,9 @@ const times = [15 * 60, 3600, 8 * 3600, 24 * 3600];
 
 export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const most = ownShares.value.max_seconds ?? 0;
+  const max = ownShares.value.max_seconds ?? 0;
   const seconds = useSignal(times[0]!);
-  const [asking, busy, trouble] = [useSignal(false), useSignal(false), useSignal('')];
+  const [asking, busy, problem] = [useSignal(false), useSignal(false), useSignal('')];
   const wanted = useRef(true); // False once the sheet closes, so a late fix is ignored.
   useEffect(
     () => () => {
@@ -37,9 +37,9 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
 
   const attempt = (work: () => Promise<unknown>) => async () => {
     if (busy.value) return;
-    [busy.value, trouble.value] = [true, ''];
-    await work().catch((no: Failure | KithError) => {
-      trouble.value = no instanceof KithError ? no.message : failureMessage(no);
+    [busy.value, problem.value] = [true, ''];
+    await work().catch((error: Failure | KithError) => {
+      problem.value = error instanceof KithError ? error.message : failureMessage(error);
     });
     busy.value = false;
   };
@@ -66,15 +66,15 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
   });
 
   const status = (
-    <p class={`location-status small ${trouble.value ? 'failed' : 'soft'}`} role="status">
-      {trouble.value || (busy.value && strings.locating)}
+    <p class={`location-status small ${problem.value ? 'failed' : 'soft'}`} role="status">
+      {problem.value || (busy.value && strings.locating)}
     </p>
   );
   if (asking.value) {
     return (
       <Sheet key="consent" title={strings.consentAsk}>
         <div class="pad scroll consent-form" tabIndex={0}>
-          {strings.consentSays.map((text, i) => (
+          {strings.consentDescription.map((text, i) => (
             <p key={text} class={i ? 'soft' : ''}>
               {text}
             </p>
@@ -99,22 +99,22 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
           <li>
             <button class="wide" onClick={send}>
               <Icon name="place" />
-              <RowLabel name={strings.sendHere} hint={strings.sendHereSays} />
+              <RowLabel name={strings.sendHere} hint={strings.sendHereDescription} />
             </button>
           </li>
         </Rows>
-        {most > 0 && !isEncrypted(conversation_id) && (d.peer || d.info?.type === 'GROUP') && (
+        {max > 0 && !isEncrypted(conversation_id) && (d.peer || d.info?.type === 'GROUP') && (
           <Rows>
             <li>
               <button class="wide" onClick={share}>
                 <Icon name="activity" />
-                <RowLabel name={strings.share(formatDuration(seconds.value))} hint={strings.shareSays} />
+                <RowLabel name={strings.share(formatDuration(seconds.value))} hint={strings.shareDescription} />
               </button>
             </li>
             <Select
               name={strings.howLong}
               now={seconds.value}
-              among={times.filter((s) => s <= most).map((s) => [s, formatDuration(s)] as const)}
+              among={times.filter((s) => s <= max).map((s) => [s, formatDuration(s)] as const)}
               set={(s) => {
                 seconds.value = s;
               }}

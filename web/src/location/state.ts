@@ -9,8 +9,8 @@ export const purpose = 'live_location';
 
 export const ownShares = userResource<OwnLiveResponse>({
   key: 'live',
-  first: {},
+  initial: {},
   events: ['OwnLiveChanged'],
-  ask: (call) => call('Live.Own', {}),
-  after: (there) => there,
+  fetcher: (call) => call('Live.Own', {}),
+  apply: (existing) => existing,
 });

@@ -39,7 +39,7 @@ export function MapView({ children, ...props }: MapProps & { children?: Componen
   }, []);
   return (
     <figure class="map-frame" ref={box}>
-      {seen.value && <Lazy load={() => import('./leaflet.tsx')} what="LeafletMap" props={props} quiet={props.still} />}
+      {seen.value && <Lazy load={() => import('./leaflet.tsx')} name="LeafletMap" props={props} quiet={props.still} />}
       {children}
     </figure>
   );

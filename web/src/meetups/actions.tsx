@@ -24,7 +24,7 @@ export function calendarMenu(at: MenuAnchor, back: HTMLElement, { g }: MeetupSta
       series && { icon: 'take', name: strings.everyDate, act: () => download(g, 0) },
       g.member && { icon: 'retry', name: strings.subscribeToMine, act: () => subscribe(0) },
     ],
-    g.member && <p class="small soft share-note">{strings.copySays}</p>,
+    g.member && <p class="small soft share-note">{strings.copyDescription}</p>,
     back,
   );
 }
@@ -39,8 +39,8 @@ const download = ({ conversation_id = 0, seq, title }: MeetupItem, date: number)
       Object.assign(document.createElement('a'), { href, download: `${title}.ics` }).click();
       setTimeout(() => URL.revokeObjectURL(href), saved);
     },
-    (no: KithError) => {
-      lastError.value = no.retryable ? t.offline : no.message;
+    (error: KithError) => {
+      lastError.value = error.retryable ? t.offline : error.message;
     },
   );
 
@@ -49,7 +49,7 @@ export function meetupMenu(at: MenuAnchor, back: HTMLElement, live: MeetupState)
   const { conversation_id = 0, seq, title = '' } = g;
   const [series, form] = [g.dates! > 1, () => import('./form.tsx')];
   const callOff = (question: string, action: string, date: number) =>
-    confirm(question, strings.callOffSays, action, () => {
+    confirm(question, strings.callOffDescription, action, () => {
       enqueue('Meetups.Cancel', { conversation_id, seq, date }).then(renew, () => {}); // The outbox shows the error in a toast.
     });
   const one = series ? strings.callOffDate : strings.callOff;

@@ -39,7 +39,7 @@ const counted = (g: MeetupItem, state: State) =>
  */
 type RunAction = (work: Promise<Outcome | void>) => Promise<boolean>;
 interface Outcome {
-  says: () => string;
+  description: () => string;
   warn?: boolean;
 }
 
@@ -62,15 +62,15 @@ function Attendees({ g: first, renew }: MeetupState) {
     (event) => affectsMeetup(event, conversation_id, seq),
   );
   const [state, outcome] = [useSignal<State>('GOING'), useSignal<Outcome | undefined>(undefined)];
-  const does: RunAction = async (work) => {
+  const perform: RunAction = async (work) => {
     outcome.value = undefined;
     const done = await work.then(
       (said) => {
         outcome.value = said ?? undefined;
         return true;
       },
-      (no: KithError) => {
-        [outcome.value, lastError.value] = [{ says: () => errorMessage(no.message), warn: true }, ''];
+      (error: KithError) => {
+        [outcome.value, lastError.value] = [{ description: () => errorMessage(error.message), warn: true }, ''];
         return false;
       },
     );
@@ -88,7 +88,7 @@ function Attendees({ g: first, renew }: MeetupState) {
           {joinWithDots(g.title, formatStart(g.starts_at!), g.arrived && strings.arrived(g.arrived))}
         </p>
         {checksIn(g) ? (
-          <CheckInForm g={g} does={does} />
+          <CheckInForm g={g} perform={perform} />
         ) : (
           g.organises &&
           isActive(g) && <p class="small faint">{strings.checkInFrom(formatStart(g.starts_at! - early))}</p>
@@ -97,7 +97,7 @@ function Attendees({ g: first, renew }: MeetupState) {
           {outcome.value && (
             <p class={outcome.value.warn ? 'notice warn' : 'notice success-text'}>
               <Icon name={outcome.value.warn ? 'warn' : 'check'} />
-              <span class="grow">{outcome.value.says()}</span>
+              <span class="grow">{outcome.value.description()}</span>
             </p>
           )}
         </div>
@@ -116,7 +116,7 @@ function Attendees({ g: first, renew }: MeetupState) {
           ))}
         </div>
       </div>
-      <List key={state.value} g={g} state={state.value} does={does} />
+      <List key={state.value} g={g} state={state.value} perform={perform} />
     </Sheet>
   );
 }
@@ -130,21 +130,21 @@ async function checkIn(
   const { user_id = '', guests = 0, again } = await enqueue('Meetups.CheckIn', { conversation_id, seq, date, ...whom });
   return {
     warn: again,
-    says: () =>
+    description: () =>
       again
         ? strings.cameBefore(nameOf(person(user_id)))
         : joinWithDots(strings.welcome(nameOf(person(user_id))), guests && strings.withGuests(guests)),
   };
 }
 
-function CheckInForm({ g, does }: { g: MeetupItem; does: RunAction }) {
+function CheckInForm({ g, perform }: { g: MeetupItem; perform: RunAction }) {
   const [code, busy] = [useSignal(''), useRef(false)];
   const submit = async (e: Event) => {
     e.preventDefault();
     const typed = code.value;
     if (busy.current || !typed.trim()) return; // A double submit would trigger the "already checked in" warning.
     busy.current = true;
-    if ((await does(checkIn(g, { code: typed.trim() }))) && code.value === typed) code.value = '';
+    if ((await perform(checkIn(g, { code: typed.trim() }))) && code.value === typed) code.value = '';
     busy.current = false;
   };
   return (
@@ -171,7 +171,7 @@ function CheckInForm({ g, does }: { g: MeetupItem; does: RunAction }) {
   );
 }
 
-function List({ g, state, does }: { g: MeetupItem; state: State; does: RunAction }) {
+function List({ g, state, perform }: { g: MeetupItem; state: State; perform: RunAction }) {
   const { conversation_id = 0, seq, date } = g;
   const { list, again, more } = usePagedQuery(
     (cursor) => call('Meetups.Attendees', { conversation_id, seq, date, state, cursor, limit: 100 }),
@@ -195,8 +195,8 @@ function List({ g, state, does }: { g: MeetupItem; state: State; does: RunAction
             of={p}
             state={state}
             place={i + 1}
-            does={async (work) => {
-              const done = await does(work);
+            perform={async (work) => {
+              const done = await perform(work);
               await again();
               return done;
             }}
@@ -226,13 +226,13 @@ function Row({
   of: { user_id = '', guests = 0, arrived },
   state,
   place,
-  does,
+  perform,
 }: {
   g: MeetupItem;
   of: Attendee;
   state: State;
   place: number;
-  does: RunAction;
+  perform: RunAction;
 }) {
   const [asking, busy, row] = [useSignal(false), useSignal(false), useRef<HTMLLIElement>(null)];
   const name = nameOf(person(user_id));
@@ -240,7 +240,7 @@ function Row({
     if (busy.value) return;
     busy.value = true;
     focus?.focus(); // Move focus before the clicked button is removed.
-    void does(work()).then(() => {
+    void perform(work()).then(() => {
       busy.value = asking.value = false;
     });
   };
@@ -253,7 +253,7 @@ function Row({
         user_id,
         undo,
       });
-      if (undo) return { says: () => strings.wasLetBack(name) };
+      if (undo) return { description: () => strings.wasLetBack(name) };
     }, row.current!.closest('dialog')!.querySelector<HTMLElement>('[aria-pressed=true]'));
   return (
     <li ref={row}>
@@ -304,7 +304,7 @@ function Row({
       )}
       {asking.value && (
         <p class="actions">
-          <span class="grow small soft">{strings.turnAwaySays}</span>
+          <span class="grow small soft">{strings.turnAwayDescription}</span>
           <button class="button little bad" onClick={() => turnAway(false)}>
             {strings.turnAway}
           </button>

@@ -32,7 +32,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
   useLayoutEffect(() => {
     if (document.activeElement === document.body) first.current?.focus();
   }, [Boolean(path)]); // Restore focus, because the clicked button was removed.
-  const does =
+  const perform =
     (method: 'Calendars.Open' | 'Calendars.Close', done = '') =>
     async () => {
       if (busy.value) return;
@@ -43,8 +43,8 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
           () => {
             said.value = done;
           },
-          (no: KithError) => {
-            [wrong.value, lastError.value] = [errorMessage(no.message), ''];
+          (error: KithError) => {
+            [wrong.value, lastError.value] = [errorMessage(error.message), ''];
           },
         );
       busy.value = false;
@@ -53,7 +53,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
   return (
     <Sheet title={tribe_id ? strings.calendarOfTribe : strings.calendarOfMine}>
       <div class="form scroll subscribing">
-        <p class="soft">{tribe_id ? strings.ofTribeSays : strings.ofMineSays}</p>
+        <p class="soft">{tribe_id ? strings.ofTribeDescription : strings.ofMineDescription}</p>
         <p class="notice warn">
           <Icon name="key" />
           <span class="grow">{strings.secret}</span>
@@ -84,7 +84,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
         <p class="small error-text" role="alert">
           {wrong.value}
         </p>
-        {path && <p class="small faint">{strings.renewSays}</p>}
+        {path && <p class="small faint">{strings.renewDescription}</p>}
         <footer class="form-actions">
           {path ? (
             <>
@@ -92,7 +92,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
                 key="end"
                 class="button bad"
                 disabled={!connected.value}
-                onClick={does('Calendars.Close', strings.ended)}
+                onClick={perform('Calendars.Close', strings.ended)}
               >
                 {strings.endCalendar}
               </button>
@@ -100,7 +100,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
                 key="new"
                 class="button"
                 disabled={!connected.value}
-                onClick={does('Calendars.Open', strings.renewed)}
+                onClick={perform('Calendars.Open', strings.renewed)}
               >
                 {strings.newAddress}
               </button>
@@ -110,7 +110,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
               class="button main"
               ref={first}
               disabled={!connected.value || path === undefined}
-              onClick={does('Calendars.Open')}
+              onClick={perform('Calendars.Open')}
             >
               {strings.getAddress}
             </button>

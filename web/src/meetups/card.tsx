@@ -54,11 +54,13 @@ export function Meetup({
   const date = useRef(named);
   const [{ value: g }, renew] = useQuery(
     async () => {
-      const asked = date.current;
+      const requestedDate = date.current;
       const get = async (n: number) => (await call('Meetups.Get', { conversation_id, seq, date: n })).meetup!;
       // The date in the URL may not exist.
-      const got = await get(asked).catch((no) => (asked && !no.retryable ? get(0) : Promise.reject(no)));
-      if (date.current === asked) date.current = got.date!;
+      const got = await get(requestedDate).catch((error) =>
+        requestedDate && !error.retryable ? get(0) : Promise.reject(error),
+      );
+      if (date.current === requestedDate) date.current = got.date!;
       return got;
     },
     (event) => affectsMeetup(event, conversation_id, seq),
@@ -116,7 +118,7 @@ export const NextMeetup = ({ g, renew }: MeetupState) => (
 );
 
 function Heading({ g, linked }: { g: MeetupItem; linked?: boolean }) {
-  const [left, there] = [g.starts_at! - now(), formatRangeInZone(g)];
+  const [left, existing] = [g.starts_at! - now(), formatRangeInZone(g)];
   return (
     <header>
       <DateBadge of={g} lit />
@@ -136,7 +138,7 @@ function Heading({ g, linked }: { g: MeetupItem; linked?: boolean }) {
             <span class={g.cancelled ? 'chip bad' : 'chip'}>{g.cancelled ? strings.calledOff : strings.over}</span>
           )}
         </p>
-        {there && <p class="small faint">{strings.inZone(there, zoneName(g.zone, g.starts_at))}</p>}
+        {existing && <p class="small faint">{strings.inZone(existing, zoneName(g.zone, g.starts_at))}</p>}
       </div>
     </header>
   );
@@ -149,7 +151,7 @@ function Recurrence({ g, listed }: { g: MeetupItem; listed: Signal<boolean> }) {
     <p class="detail">
       <Icon name="retry" small />
       <span>
-        <Lazy load={ruleLabel} what="RuleLabel" props={{ rule: g.recurrence! }} quiet />
+        <Lazy load={ruleLabel} name="RuleLabel" props={{ rule: g.recurrence! }} quiet />
         {strings.dateOf(g.date!, g.dates!)}
         {' · '}
         <button
@@ -232,7 +234,7 @@ function Place({ g, brief }: { g: MeetupItem; brief?: boolean }) {
           : withheld && <p>{strings.addressWithSeat}</p>}
         {area &&
           (shown.value ? (
-            <Lazy key={area} load={() => import('./area.tsx')} what="MeetupArea" props={{ area }} quiet />
+            <Lazy key={area} load={() => import('./area.tsx')} name="MeetupArea" props={{ area }} quiet />
           ) : (
             <button class="more-link" onClick={show}>
               {strings.showArea}

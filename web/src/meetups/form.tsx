@@ -26,7 +26,7 @@ import './meetups.css';
 
 /** These match the server's limits. */
 const longest = { title: 100, description: 1000, address: 300 };
-const most = { seats: 100_000, guests: 10, dates: 53 };
+const limit = { seats: 100_000, guests: 10, dates: 53 };
 
 /** The maximum recurrence interval that the form offers for each frequency. */
 const intervals = { DAILY: 14, WEEKLY: 8, MONTHLY: 6 };
@@ -96,9 +96,9 @@ export function announce(conversation_id: number) {
       readers,
     });
     plans.delete(conversation_id); // The request is queued. Drop the draft so it can't be submitted twice.
-    await announced.catch((no) => {
+    await announced.catch((error) => {
       if (!plans.has(conversation_id)) plans.set(conversation_id, plan);
-      throw no;
+      throw error;
     });
   };
   openSheet(() => {
@@ -144,7 +144,7 @@ export function change({ g, renew }: MeetupState) {
       <VenueFields {...partOf(fields)} />
       <p class="small soft">
         {g.dates! > 1 && `${strings.forAllDates} `}
-        {strings.changeSays}
+        {strings.changeDescription}
       </p>
     </Form>
   ));
@@ -168,7 +168,7 @@ export function reschedule({
     >
       <Times {...partOf(times)} />
       <p class="small soft">
-        {strings.timesIn(zoneName(zone, starts_at))} {strings.moveSays}
+        {strings.timesIn(zoneName(zone, starts_at))} {strings.moveDescription}
       </p>
     </Form>
   ));
@@ -217,8 +217,8 @@ function Form({
       () => {
         if (form.isConnected) closeSheet();
       },
-      (no: Error) => {
-        if (form.isConnected) [busy.value, wrong.value, lastError.value] = [false, errorMessage(no.message), ''];
+      (error: Error) => {
+        if (form.isConnected) [busy.value, wrong.value, lastError.value] = [false, errorMessage(error.message), ''];
       },
     );
   };
@@ -339,9 +339,9 @@ function RecurrenceFields({ now, set }: FieldProps<Draft>) {
           />
           <Count
             name={ruleStrings.times}
-            hint={ruleStrings.timesSays}
+            hint={ruleStrings.timesDescription}
             least={2}
-            most={most.dates}
+            most={limit.dates}
             now={now.times}
             set={(times) => set({ times })}
           />
@@ -400,9 +400,9 @@ const VenueFields = ({ now, set }: FieldProps<Fields>) => (
     <ul class="rows">
       <Count
         name={strings.seats}
-        hint={strings.seatsSays}
+        hint={strings.seatsDescription}
         least={1}
-        most={most.seats}
+        most={limit.seats}
         none={strings.noLimit}
         now={now.seats}
         set={(seats) => set({ seats })}
@@ -410,7 +410,7 @@ const VenueFields = ({ now, set }: FieldProps<Fields>) => (
       <Select
         name={strings.guestsEach}
         now={now.guests}
-        among={Array.from({ length: most.guests + 1 }, (_, n) => [n, n ? formatNumber(n) : strings.none] as const)}
+        among={Array.from({ length: limit.guests + 1 }, (_, n) => [n, n ? formatNumber(n) : strings.none] as const)}
         set={(guests) => set({ guests })}
       />
     </ul>
@@ -439,7 +439,7 @@ function Area({ now: { area }, set }: FieldProps<Fields>) {
       {!area && (
         <Lazy
           load={() => import('../towns/picker.tsx')}
-          what="PlacePicker"
+          name="PlacePicker"
           props={{ choose: (place) => void locate(place) }}
           quiet
         />
@@ -450,7 +450,7 @@ function Area({ now: { area }, set }: FieldProps<Fields>) {
             <Icon name="place" small />
             <span class="truncate">
               {town.value.area === area && `${town.value.name} · `}
-              <Lazy load={grid} what="AreaLabel" props={{ area }} quiet />
+              <Lazy load={grid} name="AreaLabel" props={{ area }} quiet />
             </span>
           </p>
         )}
@@ -465,9 +465,9 @@ function Area({ now: { area }, set }: FieldProps<Fields>) {
           {!area && strings.here}
         </button>
       </div>
-      {area && <Lazy load={grid} what="MeetupMap" props={{ area, move: (to) => set({ area: to }) }} quiet />}
+      {area && <Lazy load={grid} name="MeetupMap" props={{ area, move: (to) => set({ area: to }) }} quiet />}
       <p class={error.value ? 'small error-text' : 'small faint'} aria-live="polite">
-        {error.value || strings.areaSays}
+        {error.value || strings.areaDescription}
       </p>
     </div>
   );

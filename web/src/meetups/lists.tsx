@@ -110,14 +110,14 @@ export function TribeEvents({
       ) : (
         <UpcomingList
           conversation={conversation}
-          says={organises ? strings.announceFirst : member ? undefined : strings.joinToSee}
+          description={organises ? strings.announceFirst : member ? undefined : strings.joinToSee}
         />
       )}
     </>
   );
 }
 
-function UpcomingList({ conversation: conversation_id, says }: { conversation: number; says?: string }) {
+function UpcomingList({ conversation: conversation_id, description }: { conversation: number; description?: string }) {
   const { list, more } = usePagedQuery(
     (cursor) => call('Meetups.List', { conversation_id, cursor }),
     (r) => r.meetups,
@@ -128,7 +128,7 @@ function UpcomingList({ conversation: conversation_id, says }: { conversation: n
     <>
       {/* biome-ignore lint/complexity/useOptionalChain: null (rejected) differs from undefined (loading) */}
       <Agenda all={list && list.items}>
-        {!list?.page.cursor && <EmptyState icon="event" title={strings.noEvents} says={says} />}
+        {!list?.page.cursor && <EmptyState icon="event" title={strings.noEvents} description={description} />}
       </Agenda>
       {list?.page.cursor && (
         <button class="button" onClick={() => void more()}>
@@ -179,7 +179,7 @@ export function MyEvents() {
         <Subscribe tribe={0} />
       </p>
       <Agenda all={all && unhidden(all)} away>
-        <EmptyState icon="event" title={strings.noneOfMine} says={strings.noneOfMineSays} />
+        <EmptyState icon="event" title={strings.noneOfMine} description={strings.noneOfMineDescription} />
       </Agenda>
       {all?.length === longestPage && <p class="small faint">{strings.onlyFirst(longestPage)}</p>}
     </>
@@ -197,7 +197,7 @@ function Agenda({
   children: ComponentChildren;
 }) {
   if (all === undefined)
-    return connected.value ? null : <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />;
+    return connected.value ? null : <EmptyState icon="clock" title={t.offline} description={strings.needsConnection} />;
   if (!all?.length) return <>{children}</>;
   const months = Map.groupBy(all, (g) => cachedFormatter(g.starts_at!, 'month', { month: 'long', year: 'numeric' }));
   return (

@@ -28,7 +28,7 @@ export function MeetupNotice({ notice, title }: { notice: PostNotice; title: str
   const { conversation_id = 0, seq = 0, date, at = 0, unread } = notice;
   const g = useMeetup(conversation_id, seq, date);
   const seen = () => {
-    if (g === null && unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
+    if (g === null && unread) void activity.mutate('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
   }; // If the post is available, opening it marks the notice as seen.
   return (
     <a href={g === null ? toTribe(conversation_id, 'events') : toDate(g ?? notice)} onClick={seen}>

@@ -72,9 +72,10 @@ export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boole
   const press = (to: AttendanceState, e: MouseEvent) => {
     if (to === state && (sending || e.detail > 1)) return; // A double click must not clear the RSVP.
     const act = () => void send({ state: to === state ? undefined : to });
-    if (state === 'GOING' && queued) confirm(strings.giveUpPlace, strings.giveUpPlaceSays, strings.leaveList, act);
+    if (state === 'GOING' && queued)
+      confirm(strings.giveUpPlace, strings.giveUpPlaceDescription, strings.leaveList, act);
     else if (state === 'GOING' && seated && g.seats)
-      confirm(strings.giveUpSeat, strings.giveUpSeatSays, strings.giveUp, act);
+      confirm(strings.giveUpSeat, strings.giveUpSeatDescription, strings.giveUp, act);
     else act();
   };
   const want = (change: Rsvp, tell: unknown) => {
@@ -104,7 +105,7 @@ export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boole
             {wishes && (
               <>
                 <br />
-                {strings.waitSays}
+                {strings.waitDescription}
               </>
             )}
           </>
@@ -116,11 +117,11 @@ export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boole
       </p>
       {wishes && state !== 'NOT_GOING' && (
         <div class="rsvp-options small">
-          <label title={strings.unlistedSays}>
+          <label title={strings.unlistedDescription}>
             <input
               type="checkbox"
               checked={unlisted}
-              aria-description={strings.unlistedSays}
+              aria-description={strings.unlistedDescription}
               onChange={(e) => want({ unlisted: e.currentTarget.checked }, state)}
             />
             {strings.unlisted}
@@ -164,8 +165,8 @@ async function join(conversation_id: number, renew: () => Promise<void>) {
     await enqueue('Groups.Join', { conversation_id });
     scheduleSync();
     await renew();
-  } catch (no) {
-    lastError.value = (no as KithError).retryable ? t.offline : (no as KithError).message;
+  } catch (error) {
+    lastError.value = (error as KithError).retryable ? t.offline : (error as KithError).message;
   }
 }
 
@@ -179,7 +180,7 @@ export function Ticket({ g }: { g: MeetupItem }) {
           {arrived && <Icon name="check" small />}
           {joinWithDots(arrived ? strings.checkedIn : strings.ticket, guests && strings.withGuests(guests))}
         </b>
-        {!arrived && <span class="small">{strings.ticketSays}</span>}
+        {!arrived && <span class="small">{strings.ticketDescription}</span>}
       </p>
       <code dir="ltr" translate={false}>
         {code}

@@ -135,7 +135,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
       act: () =>
         confirm(
           t.deleteForAllAsk,
-          t.deleteForAllSays,
+          t.deleteForAllDescription,
           t.deleteForAll,
           () => void enqueue('Messages.Revoke', { conversation_id: conversation, seq }),
         ),
@@ -192,8 +192,8 @@ export const focusLog = () => document.querySelector<HTMLElement>('[role=log]')?
 
 /** remove deletes messages for the current user only, on all their devices. */
 export function remove(conversation: number, seqs: number[]) {
-  const there = log(conversation);
+  const existing = log(conversation);
   setTimeout(focusLog); // Deferred, because the closing menu first restores focus to the deleted message.
-  there.value = without(there.value, seqs);
+  existing.value = without(existing.value, seqs);
   void enqueue('Messages.Delete', { conversation_id: conversation, seqs });
 }

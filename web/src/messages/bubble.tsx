@@ -64,7 +64,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
     return (
       <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>
         <span class="sr">{`${by}, ${formatTime(message.at)}: `}</span>
-        <Lazy load={loadChatScreens} what="Undecrypted" props={{ status }} quiet />
+        <Lazy load={loadChatScreens} name="Undecrypted" props={{ status }} quiet />
       </div>
     );
   const trusted = d.side !== 'ASKED'; // Don't load media until the message request is accepted.
@@ -118,7 +118,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         <div class="embed">
           <Lazy
             load={place}
-            what="LocationMessage"
+            name="LocationMessage"
             props={{ content: body.content, conversation, seq: message.seq }}
             quiet
           />
@@ -127,7 +127,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         <div class="embed">
           <Lazy
             load={() => import('../bots/payment-message.tsx')}
-            what="PaymentMessage"
+            name="PaymentMessage"
             props={{ dialog: d, message }}
             quiet
           />
@@ -136,7 +136,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         <div class="call-frame">
           <Lazy
             load={loadChatCalls}
-            what="CallRecordMessage"
+            name="CallRecordMessage"
             props={{ dialog: d, record: body.content.call, mine: message.by === me.value }}
             quiet
           />
@@ -149,7 +149,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         />
       ) : body.content.shared_post && trusted ? (
         <div class="embed post-embed">
-          <Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet />
+          <Lazy load={shared} name="SharedPost" props={body.content.shared_post} quiet />
         </div>
       ) : frame ? (
         <AttachmentFrame content={body.content} conversation={conversation} message={message} onCommand={onCommand} />
@@ -159,7 +159,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       {isRequested(d, message.seq, true) && (
         <Lazy
           load={loadTranslationView}
-          what="MessageTranslation"
+          name="MessageTranslation"
           props={{ conversation, seq: message.seq, content: message.body.content!, chosen: true, audio: true }}
           quiet
         />
@@ -170,7 +170,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       {(isRequested(d, message.seq) || (isRequested(d) && message.by !== me.value)) && isTranslatable(d, body) && (
         <Lazy
           load={loadTranslationView}
-          what="MessageTranslation"
+          name="MessageTranslation"
           props={{
             conversation,
             seq: message.seq,
@@ -202,7 +202,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       </span>
       <Reactions conversation={conversation} seq={message.seq} disabled={d.visitor} />
       {trusted && body.markup?.kind === 'INLINE_KEYBOARD' && (
-        <Lazy load={() => import('../bots/keyboard.tsx')} what="InlineKeyboard" props={{ dialog: d, message }} quiet />
+        <Lazy load={() => import('../bots/keyboard.tsx')} name="InlineKeyboard" props={{ dialog: d, message }} quiet />
       )}
       <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
     </div>
@@ -233,7 +233,7 @@ function Content({ message, imageUrl, onCommand }: { message: Message['body']; i
   if (message.content?.contact)
     return (
       <div class="contact-card">
-        <Lazy load={contact} what="ContactCard" props={message.content.contact} quiet />
+        <Lazy load={contact} name="ContactCard" props={message.content.contact} quiet />
       </div>
     );
   if (imageUrl)

@@ -54,9 +54,9 @@ const editing = perConversation<ComposerState | undefined>(undefined);
 const distant = perConversation<Message | undefined>(undefined);
 
 onEvent((event) => {
-  const there = distant(event.conversation ?? 0);
-  if (there.value && event.type !== 'Connected')
-    there.value = find(applyEvent({ rows: [there.value], before: true, after: true }, event), there.value.seq);
+  const existing = distant(event.conversation ?? 0);
+  if (existing.value && event.type !== 'Connected')
+    existing.value = find(applyEvent({ rows: [existing.value], before: true, after: true }, event), existing.value.seq);
 });
 
 function begunIn(conversation: number): ComposerState {
@@ -211,7 +211,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
       }}
     >
       {text[0] === '@' && !edits && !asks && !encrypted && (
-        <Lazy load={() => import('../inline/panel.tsx')} what="InlinePanel" props={{ conversation, text }} quiet />
+        <Lazy load={() => import('../inline/panel.tsx')} name="InlinePanel" props={{ conversation, text }} quiet />
       )}
       <PreviewBar preview={preview} />
       {about && (
@@ -264,7 +264,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
         onKeyDown={keys}
       />
       {Boolean(d.info?.bots) && !edits && (
-        <Lazy load={() => import('../bots/composer.tsx')} what="BotControls" props={{ dialog: d, field }} quiet />
+        <Lazy load={() => import('../bots/composer.tsx')} name="BotControls" props={{ dialog: d, field }} quiet />
       )}
       {!text && !edits && !asks && <StickerButton conversation={conversation} />}
       <button
@@ -306,7 +306,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
       {recording.value && (
         <Lazy
           load={recorder}
-          what="Recorder"
+          name="Recorder"
           props={{
             conversation,
             end: () => {
@@ -348,9 +348,9 @@ function send(conversation: number, written: ComposerState, { at, silent, unform
   const { answers, edits, preview } = written;
   const parse = unformatted ? markdown.value?.asTyped : markdown.value?.parseMarkdown;
   const { text, marks } = isPlain(conversation) || !parse ? written : parse(written);
-  const says = (w: RichText): Content => ({ text: preview?.addTo(asText(w)) ?? asText(w) });
+  const toContent = (w: RichText): Content => ({ text: preview?.addTo(asText(w)) ?? asText(w) });
   const old = edits?.body.content;
-  const content = old && takesCaption(old) ? withCaption(old, asText({ text, marks })) : says({ text, marks });
+  const content = old && takesCaption(old) ? withCaption(old, asText({ text, marks })) : toContent({ text, marks });
   const reply = answers && { seq: answers.seq };
   if (edits) {
     const back = () => {
@@ -370,10 +370,10 @@ function send(conversation: number, written: ComposerState, { at, silent, unform
   }
   if (at) {
     void sendLater(conversation, { content, reply, at, silent }).catch(() => {
-      const there = draftIn(conversation).text;
+      const existing = draftIn(conversation).text;
       setDraft(
         conversation,
-        there ? { text: `${there}\n${written.text}` } : { ...asText(written), reply_seq: reply?.seq },
+        existing ? { text: `${existing}\n${written.text}` } : { ...asText(written), reply_seq: reply?.seq },
       );
       saveDraft(conversation); // Save now, because the user may have closed the chat already.
     });
@@ -381,10 +381,10 @@ function send(conversation: number, written: ComposerState, { at, silent, unform
     for (const [i, part] of splitIntoMessages({ text, marks }, maxTextLength).entries()) {
       const sent = enqueue(
         'Messages.Send',
-        { conversation_id: conversation, content: says(part), silent, ...(reply && !i && { reply }) },
+        { conversation_id: conversation, content: toContent(part), silent, ...(reply && !i && { reply }) },
         { afterSeq: lastSeq(log(conversation).value) ?? 0 },
       );
-      void preview?.addLater(says(part).text!, sent);
+      void preview?.addLater(toContent(part).text!, sent);
     }
   }
   setDraft(conversation, { text: '', entities: [], reply_seq: undefined });

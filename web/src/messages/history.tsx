@@ -74,10 +74,10 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
           <MessageGroups dialog={d} rows={rows} activity={activity} unsent={unsent} fresh={view.fresh} />
           {view.atNow() && <Answers dialog={d} rows={rows} />}
           {view.atNow() && d.info?.type === 'CHANNEL' && d.info.username && (
-            <Lazy load={() => import('../sponsored/message.tsx')} what="SponsoredSlot" props={{ conversation }} quiet />
+            <Lazy load={() => import('../sponsored/message.tsx')} name="SponsoredSlot" props={{ conversation }} quiet />
           )}
           {view.atNow() && isBot(d.peer) && (
-            <Lazy load={() => import('../bots/draft.tsx')} what="BotDraft" props={{ dialog: d, rows }} quiet />
+            <Lazy load={() => import('../bots/draft.tsx')} name="BotDraft" props={{ dialog: d, rows }} quiet />
           )}
         </ol>
       </div>

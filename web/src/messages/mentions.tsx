@@ -14,17 +14,17 @@ import { foldName, wordsOf } from '../i18n/search.ts';
 import { mentionQuery, insertMention, type RichText } from '../components/text/entities.ts';
 
 /** Maximum number of members to load for autocomplete. Larger groups load a few, and are searched. */
-const most = 500;
+const max = 500;
 const few = 20;
 /** A search would reveal a word of an encrypted message to the server. */
 export const isSearched = (conversation: number) =>
-  !isEncrypted(conversation) && (dialog(conversation)?.info?.members ?? 0) > most;
+  !isEncrypted(conversation) && (dialog(conversation)?.info?.members ?? 0) > max;
 const members = perConversation<readonly string[]>([]);
 
 /** loadMembers returns the IDs of a group's members, or only the first few in a large group. */
 export async function loadMembers(conversation: number) {
   const found: string[] = [];
-  const limit = isSearched(conversation) ? few : most;
+  const limit = isSearched(conversation) ? few : max;
   let cursor: string | undefined;
   do {
     const page = await call('Groups.Members', { conversation_id: conversation, cursor, limit });
@@ -75,30 +75,30 @@ async function search(conversation_id: number, words: string, add: (ids: string[
 const pause = 300;
 
 /**
- * useMembers returns the other members while `sought` is defined, even if empty. It refetches them at the
+ * useMembers returns the other members while `query` is defined, even if empty. It refetches them at the
  * start of each search.
  */
-export function useMembers(conversation: number, sought: string | undefined): Person[] {
-  const wanted = sought !== undefined;
+export function useMembers(conversation: number, query: string | undefined): Person[] {
+  const wanted = query !== undefined;
   const further = useSignal<readonly string[]>([]);
   useEffect(() => {
     if (wanted) void loadMembers(conversation).catch(() => {});
   }, [wanted]);
   useEffect(() => {
-    if (!sought || !isSearched(conversation)) return;
+    if (!query || !isSearched(conversation)) return;
     const stop = new AbortController();
     const add = (ids: string[]) => {
-      further.value = [...new Set([...further.value, ...ids])].slice(-most);
+      further.value = [...new Set([...further.value, ...ids])].slice(-max);
     };
     const timer = setTimeout(
-      () => Promise.allSettled([seek(conversation, sought).then(add), search(conversation, sought, add, stop.signal)]),
+      () => Promise.allSettled([seek(conversation, query).then(add), search(conversation, query, add, stop.signal)]),
       pause,
     );
     return () => {
       clearTimeout(timer);
       stop.abort();
     };
-  }, [sought]);
+  }, [query]);
   return wanted
     ? [...new Set([...further.value, ...members(conversation).value])].filter((id) => id !== me.value).map(person)
     : [];

@@ -70,7 +70,7 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
       while (changedBefore(before) && sameDay(at, changes[0]!.at!)) props.items.push(changes.shift()!);
       showDay(at, seq);
       out.push(
-        <Lazy key={seq} load={() => import('../groups/activity-lines.tsx')} what="ActivityLines" props={props} quiet />,
+        <Lazy key={seq} load={() => import('../groups/activity-lines.tsx')} name="ActivityLines" props={props} quiet />,
       );
     }
   };
@@ -153,7 +153,7 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
       <Lazy
         key="intro"
         load={loadChatScreens}
-        what="EncryptedIntro"
+        name="EncryptedIntro"
         props={{ conversation: d.conversation_id! }}
         quiet
       />,
@@ -163,13 +163,13 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
       <Lazy
         key="empty"
         load={() => import('../groups/invite-buttons.tsx')}
-        what="EmptyGroup"
+        name="EmptyGroup"
         props={{ dialog: d }}
         quiet
       />,
     );
   if (!out.length && isBot(d.peer) && !dialog.state?.last)
-    return <Lazy load={loadBotStart} what="BotIntro" props={{ id: d.peer! }} quiet />;
+    return <Lazy load={loadBotStart} name="BotIntro" props={{ id: d.peer! }} quiet />;
   if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
   return <>{out}</>;
 }

@@ -55,8 +55,8 @@ export const emptyPoll: PollDraft = {
 
 export function NewPoll({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const asked = useSignal(emptyPoll);
-  const ready = request(asked.value);
+  const draft = useSignal(emptyPoll);
+  const ready = request(draft.value);
   const submit = (e: Event) => {
     e.preventDefault();
     if (!ready) return;
@@ -67,10 +67,10 @@ export function NewPoll({ dialog: d }: { dialog: Dialog }) {
     <Sheet title={t.newPoll}>
       <form class="form scroll" onSubmit={submit}>
         <PollFields
-          asked={asked.value}
+          draft={draft.value}
           direct={Boolean(d.peer)}
           change={(next) => {
-            asked.value = next;
+            draft.value = next;
           }}
         />
         <footer class="form-actions">
@@ -84,16 +84,16 @@ export function NewPoll({ dialog: d }: { dialog: Dialog }) {
 }
 
 export function PollFields({
-  asked,
+  draft,
   direct,
   change,
 }: {
-  asked: PollDraft;
+  draft: PollDraft;
   direct?: boolean;
   change: (next: PollDraft) => void;
 }) {
-  const set = (what: Partial<PollDraft>) => change({ ...asked, ...what });
-  const { question, quiz, multiple, anonymous, explanation, seconds } = asked;
+  const set = (what: Partial<PollDraft>) => change({ ...draft, ...what });
+  const { question, quiz, multiple, anonymous, explanation, seconds } = draft;
   return (
     <>
       <label class="field">
@@ -107,7 +107,7 @@ export function PollFields({
           onInput={(e) => set({ question: e.currentTarget.value })}
         />
       </label>
-      <Options asked={asked} set={set} />
+      <Options draft={draft} set={set} />
       {quiz && (
         <label class="field">
           <input
@@ -136,9 +136,9 @@ export function PollFields({
 }
 
 /** Options renders the option fields, with a blank one at the end until the limit is reached. */
-function Options({ asked, set }: { asked: PollDraft; set: (what: Partial<PollDraft>) => void }) {
+function Options({ draft, set }: { draft: PollDraft; set: (what: Partial<PollDraft>) => void }) {
   const write = (i: number, text: string) => {
-    const options = asked.options.map((o, n) => (n === i ? text : o));
+    const options = draft.options.map((o, n) => (n === i ? text : o));
     if (options.at(-1) && options.length < mostOptions) options.push('');
     set({ options });
   };
@@ -154,19 +154,19 @@ function Options({ asked, set }: { asked: PollDraft; set: (what: Partial<PollDra
   };
   return (
     <ol class="options">
-      {asked.options.map((option, i) => (
+      {draft.options.map((option, i) => (
         <li key={i}>
-          {asked.quiz && (
+          {draft.quiz && (
             <label class="icon" title={t.rightAnswer}>
               <input
                 type="radio"
                 class="sr"
                 name="right"
                 aria-label={t.isRight(option || `${i + 1}`)}
-                checked={asked.right === i + 1}
+                checked={draft.right === i + 1}
                 onChange={() => set({ right: i + 1 })}
               />
-              <i class="tick">{asked.right === i + 1 && <Icon name="check" small />}</i>
+              <i class="tick">{draft.right === i + 1 && <Icon name="check" small />}</i>
             </label>
           )}
           <label class="field grow">

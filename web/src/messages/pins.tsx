@@ -18,9 +18,9 @@ import { PreviewText } from '../components/text/bidi.tsx';
 const known = new Map<number, Signal<readonly PinItem[]>>();
 
 export function pins(conversation: number) {
-  let there = known.get(conversation);
-  if (!there) known.set(conversation, (there = signal([])));
-  return there;
+  let existing = known.get(conversation);
+  if (!existing) known.set(conversation, (existing = signal([])));
+  return existing;
 }
 
 export async function fetchPins(conversation: number) {
@@ -40,11 +40,11 @@ export async function fetchPins(conversation: number) {
 onEvent((event) => {
   const conversation = event.type === 'MessagesHidden' ? event.body.conversation_id : event.conversation;
   if (!conversation || !known.has(conversation)) return;
-  const there = pins(conversation);
+  const existing = pins(conversation);
   if (event.type === 'MessageEdited' || event.type === 'MessageRevoked') {
     const [{ seq }, body] = [event.body, event.type === 'MessageEdited' && event.body.message];
     if (!isPinned(conversation, seq!)) return;
-    there.value = there.value.flatMap((p) =>
+    existing.value = existing.value.flatMap((p) =>
       p.message?.seq !== seq ? p : body ? { ...p, message: { ...p.message, body } as Message } : [],
     );
     if (body) return;
@@ -52,16 +52,16 @@ onEvent((event) => {
   if (
     ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)
   )
-    throttled(() => fetchPins(conversation), there);
+    throttled(() => fetchPins(conversation), existing);
 });
 
 // Expire disappearing pins locally while offline. Expiring the log is not enough, because a pinned message
 // may not be in it.
 setInterval(() => {
   if (connected.value) return;
-  for (const there of known.values()) {
-    const left = there.value.filter((p) => !isExpired(p.message as Message, serverNow()));
-    if (left.length < there.value.length) there.value = left;
+  for (const existing of known.values()) {
+    const left = existing.value.filter((p) => !isExpired(p.message as Message, serverNow()));
+    if (left.length < existing.value.length) existing.value = left;
   }
 }, 1000);
 
@@ -69,8 +69,8 @@ export const isPinned = (conversation: number, seq: number) =>
   pins(conversation).value.some((p) => p.message?.seq === seq);
 
 export function setPinned(conversation: number, message: Message, on: boolean) {
-  const there = pins(conversation);
-  there.value = on ? [{ message }, ...there.value] : there.value.filter((p) => p.message?.seq !== message.seq);
+  const existing = pins(conversation);
+  existing.value = on ? [{ message }, ...existing.value] : existing.value.filter((p) => p.message?.seq !== message.seq);
   void enqueue(on ? 'Pins.Pin' : 'Pins.Unpin', { conversation_id: conversation, seq: message.seq }).catch(() =>
     fetchPins(conversation),
   );

@@ -14,7 +14,7 @@ import { pollOf } from '../components/text/preview.ts';
 const polls = perConversation<ReadonlyMap<number, PollItem | null>>(new Map());
 
 /** Maximum number of polls per Polls.List request. */
-const most = 16;
+const max = 16;
 
 /** fetchPolls loads the results of any polls in `messages`. */
 export async function fetchPolls(conversation: number, messages: readonly Message[]) {
@@ -25,8 +25,8 @@ export async function fetchPolls(conversation: number, messages: readonly Messag
 }
 
 async function ask(conversation: number, seqs: readonly number[]) {
-  for (let i = 0; i < seqs.length; i += most) {
-    const some = seqs.slice(i, i + most);
+  for (let i = 0; i < seqs.length; i += max) {
+    const some = seqs.slice(i, i + max);
     const { polls: items = [] } = await call('Polls.List', { conversation_id: conversation, seqs: some });
     const next = new Map(polls(conversation).value);
     for (const seq of some) next.set(seq, items.find((p) => p.seq === seq) ?? null);
@@ -45,15 +45,15 @@ const pace = 500;
 onEvent((event) => {
   const { conversation } = event;
   if (event.type === 'Connected')
-    for (const [id, there] of polls.all()) void ask(id, [...there.value.keys()].slice(-most)).catch(() => {});
+    for (const [id, existing] of polls.all()) void ask(id, [...existing.value.keys()].slice(-max)).catch(() => {});
   if (
     !conversation ||
     (event.type !== 'PollVoted' && event.type !== 'PollClosed') ||
     !polls(conversation).value.has(event.body.seq!)
   )
     return;
-  const there = changed.get(conversation);
-  if (there) return void there.add(event.body.seq!);
+  const existing = changed.get(conversation);
+  if (existing) return void existing.add(event.body.seq!);
   void ask(conversation, [event.body.seq!]).catch(() => {});
   const more = new Set<number>();
   changed.set(conversation, more);
@@ -76,9 +76,9 @@ export function pollState(conversation: number, seq: number): PollItem | null | 
 /** vote replaces the user's vote. Options are numbered from 1, and an empty list retracts the vote. */
 export async function vote(conversation: number, seq: number, options: number[]) {
   await enqueue('Polls.Vote', { conversation_id: conversation, seq, options });
-  const there = polls(conversation);
-  const poll = there.value.get(seq);
-  if (poll) there.value = new Map(there.value).set(seq, applyVote(poll, options));
+  const existing = polls(conversation);
+  const poll = existing.value.get(seq);
+  if (poll) existing.value = new Map(existing.value).set(seq, applyVote(poll, options));
 }
 
 /** applyVote returns a copy of the poll with the user's vote replaced by `options`. */

@@ -12,21 +12,21 @@ import { formatList, formatNumber, t } from '../i18n/index.ts';
 const known = new Map<number, Signal<ReadonlyMap<number, MessageReactions>>>();
 
 function of(conversation: number) {
-  let there = known.get(conversation);
-  if (!there) known.set(conversation, (there = signal(new Map())));
-  return there;
+  let existing = known.get(conversation);
+  if (!existing) known.set(conversation, (existing = signal(new Map())));
+  return existing;
 }
 
 /** Seqs whose reactions have already been requested, by conversation. */
-const asked = new Map<number, Set<number>>();
+const requested = new Map<number, Set<number>>();
 
 /** fetchReactions loads reactions for the given messages, skipping those already requested. */
 export async function fetchReactions(conversation: number, seqs: number[]) {
-  let there = asked.get(conversation);
-  if (!there) asked.set(conversation, (there = new Set()));
-  const fresh = seqs.filter((seq) => !there.has(seq));
+  let existing = requested.get(conversation);
+  if (!existing) requested.set(conversation, (existing = new Set()));
+  const fresh = seqs.filter((seq) => !existing.has(seq));
   if (!fresh.length) return;
-  for (const seq of fresh) there.add(seq);
+  for (const seq of fresh) existing.add(seq);
   try {
     const { messages = [] } = await call('Reactions.List', { conversation_id: conversation, seqs: fresh });
     const next = new Map(of(conversation).value);
@@ -34,25 +34,25 @@ export async function fetchReactions(conversation: number, seqs: number[]) {
     for (const m of messages) next.set(m.seq!, m);
     of(conversation).value = next;
   } catch {
-    for (const seq of fresh) there.delete(seq); // Allow a retry.
+    for (const seq of fresh) existing.delete(seq); // Allow a retry.
   }
 }
 
 /** anew refetches reactions that may be stale. */
 function anew(conversation: number, seqs: number[]) {
-  for (const seq of seqs) asked.get(conversation)?.delete(seq);
+  for (const seq of seqs) requested.get(conversation)?.delete(seq);
   void fetchReactions(conversation, seqs);
 }
 
 onEvent((event) => {
   const { conversation } = event;
-  if (event.type === 'Connected') for (const [id, seqs] of asked) anew(id, [...seqs].slice(-120));
+  if (event.type === 'Connected') for (const [id, seqs] of requested) anew(id, [...seqs].slice(-120));
   if (!conversation || !known.has(conversation)) return;
   if (event.type === 'ReactionCountsChanged') {
     if (event.by === me.value) return anew(conversation, [event.body.seq!]); // The user may have reacted on another device.
-    const there = of(conversation);
-    there.value = new Map(there.value).set(event.body.seq!, {
-      ...there.value.get(event.body.seq!),
+    const existing = of(conversation);
+    existing.value = new Map(existing.value).set(event.body.seq!, {
+      ...existing.value.get(event.body.seq!),
       seq: event.body.seq,
       counts: event.body.counts,
     });
@@ -61,17 +61,17 @@ onEvent((event) => {
 
 /** reactionsTo returns a message's reactions, including the user's pending change. */
 function reactionsTo(conversation: number, seq: number): { counts: ReactionCount[]; mine: string[] } {
-  const there = of(conversation).value.get(seq);
+  const existing = of(conversation).value.get(seq);
   const sending = pending('Reactions.React', conversation).findLast((s) => s.request.seq === seq);
   return sending
-    ? reacted(there, sending.request.emoji ?? [])
-    : { counts: there?.counts ?? [], mine: there?.mine ?? [] };
+    ? reacted(existing, sending.request.emoji ?? [])
+    : { counts: existing?.counts ?? [], mine: existing?.mine ?? [] };
 }
 
 /** reacted returns the reactions with the user's own replaced by `next`. */
-function reacted(there: MessageReactions | undefined, next: string[]) {
-  const mine = there?.mine ?? [];
-  const counts = new Map((there?.counts ?? []).map((c) => [c.emoji!, c]));
+function reacted(existing: MessageReactions | undefined, next: string[]) {
+  const mine = existing?.mine ?? [];
+  const counts = new Map((existing?.counts ?? []).map((c) => [c.emoji!, c]));
   const add = (emoji: string, by: number) =>
     counts.set(emoji, { ...counts.get(emoji), emoji, count: (counts.get(emoji)?.count ?? 0) + by });
   for (const emoji of next) if (!mine.includes(emoji)) add(emoji, 1);
@@ -85,10 +85,10 @@ export const hasReactions = (conversation: number, seq: number) => reactionsTo(c
 export async function react(conversation: number, seq: number, emoji: string) {
   const { mine } = reactionsTo(conversation, seq);
   const next = mine.includes(emoji) ? mine.filter((e) => e !== emoji) : [emoji];
-  const there = of(conversation);
+  const existing = of(conversation);
   await enqueue('Reactions.React', { conversation_id: conversation, seq, emoji: next }).then(
     () => {
-      there.value = new Map(there.value).set(seq, { seq, ...reacted(there.value.get(seq), next) });
+      existing.value = new Map(existing.value).set(seq, { seq, ...reacted(existing.value.get(seq), next) });
     },
     () => {},
   ); // A failed request leaves the outbox, which reverts the optimistic update.

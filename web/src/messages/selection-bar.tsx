@@ -105,7 +105,7 @@ function deleteMenu(event: Event, d: Dialog, messages: readonly Message[]) {
       icon: 'bin',
       name: t.deleteForAll,
       bad: true,
-      act: () => confirm(t.deleteForAllAsk, t.deleteForAllSays, t.deleteForAll, forAll),
+      act: () => confirm(t.deleteForAllAsk, t.deleteForAllDescription, t.deleteForAll, forAll),
     },
   ]);
 }

@@ -18,11 +18,11 @@ export const selectedIn = (conversation: number) =>
 
 /** toggleSelected selects or deselects a message, entering selection mode if needed. */
 export function toggleSelected(conversation: number, message: Message) {
-  const there = selectedIn(conversation) ?? [];
-  const rest = there.filter((m) => m.seq !== message.seq);
+  const existing = selectedIn(conversation) ?? [];
+  const rest = existing.filter((m) => m.seq !== message.seq);
   chosen.value = {
     conversation,
-    messages: rest.length < there.length ? rest : [...there, message].sort((a, b) => a.seq - b.seq),
+    messages: rest.length < existing.length ? rest : [...existing, message].sort((a, b) => a.seq - b.seq),
   };
 }
 
@@ -35,9 +35,9 @@ export const clearSelection = () => {
  * click toggles the selection instead of activating a link or button.
  */
 export function selectionHandlers(conversation: number, message: Message) {
-  const there = selectedIn(conversation);
-  if (!there) return undefined;
-  const is = there.some((m) => m.seq === message.seq);
+  const existing = selectedIn(conversation);
+  if (!existing) return undefined;
+  const is = existing.some((m) => m.seq === message.seq);
   const take = (event: Event) => {
     if (event instanceof KeyboardEvent && event.key !== 'Enter' && event.key !== ' ') return;
     event.preventDefault();

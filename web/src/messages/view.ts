@@ -44,8 +44,8 @@ const screenful = () => Math.ceil((innerHeight - aroundThem) / shortest);
 const aroundThem = 150; // Height of the header and composer, in px.
 const shortest = 39; // Height of a one-line message, in px.
 const othersAfter = 100;
-const most = () => maxMessagesFor(screenful());
-const askAgain = 2000; // Retry interval for failed fetches, in ms.
+const max = () => maxMessagesFor(screenful());
+const retryDelay = 2000; // Retry interval for failed fetches, in ms.
 /** Delay in ms before scrolling back to unread messages, in case the user is about to jump elsewhere. */
 const returnAfter = 300;
 
@@ -102,7 +102,7 @@ export class HistoryView {
   shown(): Message[] {
     const rows = messagesInWindow(this.log(), this.window.value);
     if (!connected.value) this.changeRows((part) => without(part, expired(part.rows, serverNow())));
-    if (!this.lost()) this.rows = this.page.atEnd ? rows.slice(-most()) : rows.slice(0, most());
+    if (!this.lost()) this.rows = this.page.atEnd ? rows.slice(-max()) : rows.slice(0, max());
     return this.rows;
   }
 
@@ -136,7 +136,7 @@ export class HistoryView {
     const timer = setInterval(() => {
       if (this.failed || this.lost()) this.redraw();
       this.failed = false;
-    }, askAgain);
+    }, retryDelay);
     const stop = onMessageChanges(this.conversation, (event) => {
       if (!this.lost()) return;
       this.changeRows((part) => logAfter(part, event));
@@ -163,10 +163,10 @@ export class HistoryView {
   /** settle updates the window, scroll position and read state after a render or resize. */
   settle() {
     const rows = messagesInWindow(this.log(), this.window.value);
-    if (rows.length > most())
+    if (rows.length > max())
       this.window.value = this.page.atEnd
-        ? lastOf(rows, most() - step)
-        : { from: rows[0]!.seq, to: rows[most() - 1]!.seq }; // Trim a window that has grown with new messages.
+        ? lastOf(rows, max() - step)
+        : { from: rows[0]!.seq, to: rows[max() - 1]!.seq }; // Trim a window that has grown with new messages.
     const scrolled = this.page.scrolled();
     const target = this.page.find(this.target);
     this.page.keep(target);
@@ -234,7 +234,7 @@ export class HistoryView {
    * The resulting render calls fill again.
    */
   private extend(way: 'before' | 'after'): boolean {
-    const next = slideWindow(this.log(), this.rows, way, most());
+    const next = slideWindow(this.log(), this.rows, way, max());
     if (next) this.window.value = next;
     else if (this.log()[way] && this.mayAsk()) void this.load(way);
     else return false;
@@ -262,12 +262,12 @@ export class HistoryView {
 
   /**
    * fetch loads the history around `seq` and calls `then`, unless a later navigation supersedes it. Errors
-   * are shown only if the user initiated the fetch (`asked`).
+   * are shown only if the user initiated the fetch (`userInitiated`).
    */
-  private async fetch(seq: number, asked: boolean, then: (part: Log) => void) {
+  private async fetch(seq: number, userInitiated: boolean, then: (part: Log) => void) {
     const asking = (this.asking = {});
-    const part = await loadAround(this.conversation, { around: seq }).catch((no: KithError) => {
-      if (asked && asking === this.asking) lastError.value = connected.value ? no.message : t.notLoadedWhy;
+    const part = await loadAround(this.conversation, { around: seq }).catch((error: KithError) => {
+      if (userInitiated && asking === this.asking) lastError.value = connected.value ? error.message : t.notLoadedWhy;
     });
     if (asking !== this.asking) return;
     this.asking = undefined;
@@ -293,7 +293,7 @@ export class HistoryView {
    * go scrolls to a message, fetching it if needed, or to the next message if it was deleted. It renders
    * `neighbours` messages on each side.
    */
-  private go(seq: number, neighbours: number, asked: boolean, then: () => void) {
+  private go(seq: number, neighbours: number, userInitiated: boolean, then: () => void) {
     const land = () => {
       const rows = messagesOf(this.log());
       const i = Math.min(rows.length - 1, rows.filter((m) => m.seq < seq).length);
@@ -304,7 +304,7 @@ export class HistoryView {
       then();
     };
     if (find(this.log(), seq)) return land();
-    void this.fetch(seq, asked, (part) => {
+    void this.fetch(seq, userInitiated, (part) => {
       if (!messagesOf(part).length) return;
       this.enter(part);
       land();
@@ -312,12 +312,12 @@ export class HistoryView {
   }
 
   /** toFresh scrolls to the first unread message. */
-  private toFresh(asked = false) {
+  private toFresh(userInitiated = false) {
     const seq = this.unread();
     if (seq === Infinity) return;
     this.drawLine();
     this.linked = false;
-    this.go(seq, screenful(), asked, () => {
+    this.go(seq, screenful(), userInitiated, () => {
       this.reader = { passed: Math.max(this.reader.passed, this.target - 1), is: 'reading' };
     });
   }

@@ -12,23 +12,23 @@ const known = perConversation<ReadonlyMap<number, number>>(new Map());
 const wanted = new Map<number, Set<number>>();
 
 /** Server limits per request: the number of posts, and the distance between their seqs. */
-const most = 100;
+const max = 100;
 const span = 1024;
 
 function want(conversation: number, seq: number) {
-  let there = wanted.get(conversation);
-  if (!there) {
-    wanted.set(conversation, (there = new Set()));
+  let existing = wanted.get(conversation);
+  if (!existing) {
+    wanted.set(conversation, (existing = new Set()));
     setTimeout(() => void ask(conversation).catch(() => {}), 50);
   }
-  there.add(seq);
+  existing.add(seq);
 }
 
 async function ask(conversation_id: number) {
   const rest = [...wanted.get(conversation_id)!].sort((a, b) => a - b);
   wanted.delete(conversation_id);
   while (rest.length) {
-    const far = rest.findIndex((seq, i) => i === most || seq - rest[0]! > span);
+    const far = rest.findIndex((seq, i) => i === max || seq - rest[0]! > span);
     const { posts = [] } = await call('Channels.Views', {
       conversation_id,
       seqs: rest.splice(0, far < 0 ? rest.length : far),
@@ -42,7 +42,7 @@ async function ask(conversation_id: number) {
 
 /** refreshViewCounts refetches the counts of the most recently loaded posts. */
 export const refreshViewCounts = (conversation: number) => {
-  for (const seq of [...known(conversation).value.keys()].slice(-most)) want(conversation, seq);
+  for (const seq of [...known(conversation).value.keys()].slice(-max)) want(conversation, seq);
 };
 
 /** Views shows a post's view count. It reserves space while loading to avoid a layout shift. */

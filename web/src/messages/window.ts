@@ -34,14 +34,14 @@ export function between(log: Log, first: number, last: number): Window {
 }
 
 /**
- * slideWindow extends the window by one step, trimming the other end to stay within `most`. It returns
+ * slideWindow extends the window by one step, trimming the other end to stay within `max`. It returns
  * undefined if no more messages are loaded in that direction.
  */
-export function slideWindow(log: Log, shown: Message[], way: 'before' | 'after', most: number): Window | undefined {
+export function slideWindow(log: Log, shown: Message[], way: 'before' | 'after', max: number): Window | undefined {
   const rows = messagesOf(log);
   const [first, last] = [rows.indexOf(shown[0]!), rows.indexOf(shown.at(-1)!)];
   if (way === 'before' && first > 0)
-    return between(log, first - step, Math.min(last, Math.max(0, first - step) + most - 1));
+    return between(log, first - step, Math.min(last, Math.max(0, first - step) + max - 1));
   if (way === 'after' && last < rows.length - 1)
-    return between(log, Math.max(first, last + step - most + 1), last + step);
+    return between(log, Math.max(first, last + step - max + 1), last + step);
 }

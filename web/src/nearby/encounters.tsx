@@ -28,8 +28,8 @@ const refreshEvery = 60_000;
 
 const changesList = new Set(['EncountersChanged', 'ConsentGiven', 'ConsentWithdrawn', 'PrivacyChanged', 'AgeChanged']);
 
-const show = (no: KithError) => {
-  lastError.value = no.message;
+const show = (error: KithError) => {
+  lastError.value = error.message;
 };
 
 export function Encounters() {
@@ -39,7 +39,7 @@ export function Encounters() {
     <section>
       <h2 class="head">
         {strings.met}
-        <span>{met.on && strings.metSays}</span>
+        <span>{met.on && strings.metDescription}</span>
       </h2>
       {!met.on && (
         <p class="note small soft">
@@ -67,7 +67,7 @@ function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson 
   const forget = () =>
     confirm(
       strings.forget(name),
-      strings.forgetSays,
+      strings.forgetDescription,
       strings.forgetDo,
       () => void call('Encounters.Forget', { user_id }).catch(show),
     );
@@ -89,7 +89,7 @@ function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson 
       <button
         class={both ? 'button little main' : waved ? 'small soft waved' : 'button little'}
         aria-disabled={waved && !both}
-        title={waved && !both ? strings.wavedSays : undefined}
+        title={waved && !both ? strings.wavedDescription : undefined}
         onClick={act}
       >
         {both ? strings.write : waved ? strings.waved : strings.wave}
@@ -110,7 +110,7 @@ function Consent() {
   return (
     <Sheet title={strings.metAsk}>
       <div class="pad scroll" tabIndex={0}>
-        {strings.metAskSays.map((text, i) => (
+        {strings.metAskDescription.map((text, i) => (
           <p key={text} class={i ? 'soft' : ''}>
             {text}
           </p>

@@ -17,10 +17,10 @@ const distances = [0, 2, 5, 10, 25];
 
 const filters = userResource<NearbyFilters | undefined>({
   key: 'nearby-filters',
-  first: undefined,
+  initial: undefined,
   events: ['NearbyFiltersChanged'],
-  ask: async (from) => (await from('Nearby.GetFilters', {})).filters ?? {},
-  after: (there) => there,
+  fetcher: async (from) => (await from('Nearby.GetFilters', {})).filters ?? {},
+  apply: (existing) => existing,
 });
 
 /** activeFilters describes the filters that are in effect. It is empty if there are none. */
@@ -68,8 +68,8 @@ function FiltersEditor() {
     [busy.value, error.value] = [true, ''];
     await call('Nearby.SetFilters', { filters: next }).then(
       () => closeSheet(),
-      (no: KithError) => {
-        error.value = no.retryable ? strings.notSaved : no.message;
+      (err: KithError) => {
+        error.value = err.retryable ? strings.notSaved : err.message;
       },
     );
     busy.value = false;
@@ -111,7 +111,7 @@ function FiltersEditor() {
                 </button>
               );
             })}
-            <p class="small soft">{strings.genderFilterSays}</p>
+            <p class="small soft">{strings.genderFilterDescription}</p>
           </div>
         )}
         <p class="small error-text" role="alert">

@@ -94,8 +94,9 @@ function PlaceEditor({ conversation_id, place }: { conversation_id: number; plac
   const attempt = async (work: () => Promise<void>) => {
     if (busy.value) return;
     [busy.value, wrong.value] = [true, ''];
-    await work().catch((no: KithError | 'denied' | 'noFix' | 'noService') => {
-      wrong.value = no instanceof KithError ? (no.retryable ? strings.notSaved : no.message) : strings.troubles[no];
+    await work().catch((error: KithError | 'denied' | 'noFix' | 'noService') => {
+      wrong.value =
+        error instanceof KithError ? (error.retryable ? strings.notSaved : error.message) : strings.troubles[error];
     });
     busy.value = false;
   };
@@ -125,7 +126,7 @@ function PlaceEditor({ conversation_id, place }: { conversation_id: number; plac
   return (
     <Sheet title={strings.onMap}>
       <form class="form scroll" onSubmit={save}>
-        {strings.putSays.map((text, i) => (
+        {strings.putDescription.map((text, i) => (
           <p key={text} class={i ? 'small soft' : ''}>
             {text}
           </p>

@@ -17,15 +17,15 @@ const [maxTags, maxTagChars] = [20, 30]; // These match the server's limits.
 
 const interests = userResource<(GetInterestsResponse & { agreed: boolean; off?: boolean }) | undefined>({
   key: 'interests',
-  first: undefined,
+  initial: undefined,
   events: ['InterestsChanged', 'ConsentGiven', 'ConsentWithdrawn'],
-  async ask(from) {
+  async fetcher(from) {
     const [own, { consents }] = await Promise.all([from('Interests.Get', {}), from('Consents.List', {})]);
     const listed = consents?.find((c) => c.purpose === consent.purpose);
     return { ...own, agreed: Boolean(listed?.given), off: !listed };
   },
-  after: (there, action) =>
-    there && action.method === 'Interests.Pause' ? { ...there, paused: action.request.paused } : there,
+  apply: (existing, action) =>
+    existing && action.method === 'Interests.Pause' ? { ...existing, paused: action.request.paused } : existing,
 });
 
 /** isMatching reports whether the user has interests and matching is on. */
@@ -82,13 +82,13 @@ function InterestsEditor() {
       if (agrees) await call('Consents.Give', consent);
       await call('Interests.Set', { tags: all });
       closeSheet();
-    } catch (no) {
-      wrong.value = (no as KithError).retryable ? strings.notSaved : (no as KithError).message;
+    } catch (error) {
+      wrong.value = (error as KithError).retryable ? strings.notSaved : (error as KithError).message;
     }
     busy.value = false;
   };
   // The outbox shows the error in a toast.
-  const match = (on: boolean) => void interests.does('Interests.Pause', { paused: !on }).catch(() => {});
+  const match = (on: boolean) => void interests.mutate('Interests.Pause', { paused: !on }).catch(() => {});
   return (
     <Sheet title={strings.yourInterests}>
       <form class="form scroll interests" onSubmit={(e) => void save(e)}>
@@ -133,7 +133,7 @@ function InterestsEditor() {
           {fit ? wrong.value : strings.interestsFit(maxTags, maxTagChars)}
         </p>
         <ul class="rows">
-          <Switch name={strings.matching} hint={strings.matchingSays} on={!paused} set={match} />
+          <Switch name={strings.matching} hint={strings.matchingDescription} on={!paused} set={match} />
         </ul>
         <footer class="form-actions">
           <button class="button main" disabled={!fit} aria-disabled={busy.value}>

@@ -54,7 +54,7 @@ export function List() {
       <div class="empty-state">
         <Icon name="people" />
         <h2>{activeFilters() ? strings.noMatches : strings.nobody}</h2>
-        <p class="small soft">{activeFilters() ? strings.noMatchesSays : strings.nobodySays}</p>
+        <p class="small soft">{activeFilters() ? strings.noMatchesDescription : strings.nobodyDescription}</p>
       </div>
     );
   return (
@@ -152,7 +152,7 @@ function useFound(pages: number) {
         if (page.people)
           fetched.push({ user_ids: page.people.map((p) => p.user_id!), recheck_token: page.recheck_token });
         return page;
-      }).catch((no: KithError) => no);
+      }).catch((error: KithError) => error);
       const strangers =
         'code' in now
           ? []
@@ -170,8 +170,8 @@ function useFound(pages: number) {
         const replies = await Promise.all(listed.map((page) => call('Nearby.Recheck', page)));
         const gone = replies.flatMap((reply) => reply.gone_user_ids ?? []);
         if (gone.length && found.value === shown) found.value = without(shown, gone);
-      } catch (no) {
-        if (!(no as KithError).retryable && listed.length) void ask(); // The user's area or duration has changed.
+      } catch (error) {
+        if (!(error as KithError).retryable && listed.length) void ask(); // The user's area or duration has changed.
       }
     };
     const again = () => {

@@ -20,9 +20,10 @@ export type Failure = 'denied' | 'noFix' | 'noService' | 'notLoaded' | 'offline'
 /** locationError is the most recent failure. locationErrorMessage formats it for display. */
 export const locationError = signal<Failure | KithError | undefined>(undefined);
 
-export function setLocationError(no: unknown) {
-  if (no !== 'dropped')
-    locationError.value = no instanceof KithError || typeof no === 'string' ? (no as Failure | KithError) : 'noFix';
+export function setLocationError(error: unknown) {
+  if (error !== 'dropped')
+    locationError.value =
+      error instanceof KithError || typeof error === 'string' ? (error as Failure | KithError) : 'noFix';
 }
 
 /** fixTimeout is the geolocation timeout, in ms. It excludes time spent on the browser's permission prompt. */
@@ -117,5 +118,5 @@ export async function sendCell(cell: string, send: () => Promise<unknown>) {
 export function hide() {
   fixes.turn++;
   locationError.value = undefined;
-  nearby.does('Nearby.Hide', {}).catch(() => {}); // The outbox shows the error in a toast.
+  nearby.mutate('Nearby.Hide', {}).catch(() => {}); // The outbox shows the error in a toast.
 }

@@ -60,7 +60,7 @@ export function AreaMap({ area, around, wide }: { area?: string; around?: Nearby
         <div class="empty-state">
           <Icon name="nearby" />
           <h2>{wide ? strings.noPlacesDrawn : strings.noArea}</h2>
-          <p class="small soft">{wide ? strings.noPlacesDrawnSays : strings.noAreaSays}</p>
+          <p class="small soft">{wide ? strings.noPlacesDrawnDescription : strings.noAreaDescription}</p>
         </div>
       </div>
     );
@@ -70,7 +70,7 @@ export function AreaMap({ area, around, wide }: { area?: string; around?: Nearby
   return (
     <MapView
       key={`${area} ${wide}`}
-      label={strings.mapSays(formatDistance(2 * Math.max(...outline.map((p) => distanceKm(center, p)))))}
+      label={strings.mapDescription(formatDistance(2 * Math.max(...outline.map((p) => distanceKm(center, p)))))}
       fit={[...outline, ...nearest]}
       zoom={zoom}
       shapes={[{ area: outline }]}

@@ -36,9 +36,9 @@ export function Nearby() {
   // While connected, let the server decide when visibility expires, because the device's clock may be
   // wrong.
   const area = connected.value || (state?.until ?? 0) > now ? state?.area : undefined;
-  const asked = route.value.at === 'nearby' && Boolean(route.value.places);
-  const around = useNearbyPlaces(area, asked);
-  const places = asked && around.offered;
+  const wantsPlaces = route.value.at === 'nearby' && Boolean(route.value.places);
+  const around = useNearbyPlaces(area, wantsPlaces);
+  const places = wantsPlaces && around.offered;
   useEffect(
     () => () => {
       locationError.value = undefined;
@@ -118,21 +118,25 @@ function useNow() {
  * it keeps focus.
  */
 function VisibilityControls({ state, shown, now }: { state: NearbyStateResponse; shown: boolean; now: number }) {
-  const { max_minutes: most = usualTime, until = 0, next_at, here } = state;
-  const usual = Math.min(usualTime, most);
+  const { max_minutes: max = usualTime, until = 0, next_at, here } = state;
+  const usual = Math.min(usualTime, max);
   const waits = Boolean(busy.value) || hiding.value;
   const choose = (e: Event, name: (time: string) => string, act: (minutes: number) => void) =>
     openMenu(
       e,
       strings.howLong,
-      [...times.filter((m) => m < most), most].map((m) => ({
+      [...times.filter((m) => m < max), max].map((m) => ({
         icon: 'clock',
         name: name(formatDuration(m * 60)),
         act: () => act(m),
       })),
     );
   const title = shown ? strings.shown : hiding.value ? strings.hiding : strings.hidden;
-  const hint = shown ? strings.left(timeLeft(until - now)) : hiding.value ? strings.hidingSays : strings.hiddenSays;
+  const hint = shown
+    ? strings.left(timeLeft(until - now))
+    : hiding.value
+      ? strings.hidingDescription
+      : strings.hiddenDescription;
   return (
     <div class={`sharing${shown ? '' : ' off'}`}>
       <p>

@@ -52,8 +52,8 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
         () => {
           offered.value = true;
         },
-        (no: KithError) => {
-          if (!no.retryable) offered.value = false;
+        (error: KithError) => {
+          if (!error.retryable) offered.value = false;
         },
       );
   }, [connected.value]);
@@ -76,9 +76,11 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
         fetchListings(pages.value, grid.centerOf, async (cursor) => {
           const page =
             known.get(kind + cursor) ??
-            (await call('Discovery.Find', { kind, district: grid.districtOf(from), cursor }).catch((no: KithError) => {
-              partial ||= no.retryable || no.code === 'exhausted';
-            }));
+            (await call('Discovery.Find', { kind, district: grid.districtOf(from), cursor }).catch(
+              (error: KithError) => {
+                partial ||= error.retryable || error.code === 'exhausted';
+              },
+            ));
           if (page) known.set(kind + cursor, page);
           return page ?? {}; // Discovery may be disabled on this server.
         });
@@ -92,7 +94,7 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
       return { from, ...all, partial };
     };
     void look()
-      .catch((no: KithError) => no)
+      .catch((error: KithError) => error)
       .then((now) => {
         if (wanted) found.value = now;
       });

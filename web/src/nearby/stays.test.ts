@@ -17,7 +17,7 @@ const [day, tick] = [86_400_000, 900_000];
 function phone() {
   const device = {
     stays: {} as Stays,
-    says(fix: Partial<Fix>) {
+    description(fix: Partial<Fix>) {
       const [cell, next] = cellFor(device.stays, { lat: 0, lng: 0, accuracy: 20, at: 0, ...fix });
       device.stays = JSON.parse(JSON.stringify(next));
       return cell;
@@ -27,24 +27,24 @@ function phone() {
 }
 
 test('a page says the same cells as the phone of the vectors', () => {
-  const { says } = phone();
+  const { description } = phone();
   expect(rows(vectors).length).toBeGreaterThan(10);
   expect(
     rows(vectors).map(([minute, lat, lng, accuracy]) =>
-      says({ lat: +lat, lng: +lng, accuracy: +accuracy, at: +minute * 60_000 }),
+      description({ lat: +lat, lng: +lng, accuracy: +accuracy, at: +minute * 60_000 }),
     ),
   ).toEqual(rows(vectors).map((row) => row[5]));
 });
 
 test.each(rows(areas))('a first fix is in the cell that the server computes: %s', (_, lat, lng, cell) => {
-  expect(phone().says({ lat: +lat, lng: +lng })).toBe(cell);
+  expect(phone().description({ lat: +lat, lng: +lng })).toBe(cell);
 });
 
 test.each(rows(areas))('an area is drawn around the middle, in its true size: %s', (_, _lat, _lng, _cell, area) => {
-  const [least, most] = { 5: [5, 11], 7: [1, 1.6], 8: [0.35, 0.6] }[area[1]!]!;
+  const [min, max] = { 5: [5, 11], 7: [1, 1.6], 8: [0.35, 0.6] }[area[1]!]!;
   for (const corner of outlineOf(area)) {
-    expect(distanceKm(centerOf(area), corner)).toBeGreaterThan(least!);
-    expect(distanceKm(centerOf(area), corner)).toBeLessThan(most!);
+    expect(distanceKm(centerOf(area), corner)).toBeGreaterThan(min!);
+    expect(distanceKm(centerOf(area), corner)).toBeLessThan(max!);
   }
 });
 
@@ -57,23 +57,23 @@ test('a place is forgotten after 90 days without a visit', () => {
     [90, '881fb46665fffff'],
     [91, '881fb4675bfffff'],
   ] as const) {
-    const { says } = phone();
-    for (const fix of [{ ...home, at: -tick }, home, { lat: 48.85, lng: 2.3 }]) says(fix);
-    expect(says({ ...overTheBorder, at: days * day })).toBe(cell);
+    const { description } = phone();
+    for (const fix of [{ ...home, at: -tick }, home, { lat: 48.85, lng: 2.3 }]) description(fix);
+    expect(description({ ...overTheBorder, at: days * day })).toBe(cell);
   }
 });
 
 test('a rare fix that is far off is still at its place', () => {
-  const { says } = phone();
+  const { description } = phone();
   const home = { lat: 48.868399, lng: 2.33453 };
-  expect([home, home, { ...home, lat: home.lat - 0.002 }].map((fix, i) => says({ ...fix, at: i * tick }))).toEqual(
-    Array(3).fill('881fb46665fffff'),
-  );
+  expect(
+    [home, home, { ...home, lat: home.lat - 0.002 }].map((fix, i) => description({ ...fix, at: i * tick })),
+  ).toEqual(Array(3).fill('881fb46665fffff'));
 });
 
 test('only the latest 200 places are remembered', () => {
   const device = phone();
-  for (let i = 0; i < 2 * 210; i++) device.says({ lat: Math.floor(i / 2) / 10, at: i * tick });
+  for (let i = 0; i < 2 * 210; i++) device.description({ lat: Math.floor(i / 2) / 10, at: i * tick });
   expect(device.stays.known).toHaveLength(200);
   expect(device.stays.known![0]!.lat).toBe(1);
 });

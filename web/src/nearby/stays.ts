@@ -73,12 +73,12 @@ export const withPrivate = (places: readonly Fix[], fix: Fix) =>
  */
 function placeOf(known: readonly Stay[], still: Stay | undefined, fix: Fix): Stay | undefined {
   let found: Stay | undefined;
-  let least = Infinity;
+  let min = Infinity;
   for (const k of known) {
     const distance = metres(k, fix);
     if (distance > reach(k.accuracy, fix.accuracy) || reach(k.accuracy) > 2 * reach(fix.accuracy)) continue;
     const score = distance / (k.fixes + 1);
-    if (score <= least || (reach(fix.accuracy) > samePlace && k === still)) [found, least] = [k, score];
+    if (score <= min || (reach(fix.accuracy) > samePlace && k === still)) [found, min] = [k, score];
   }
   return found;
 }

@@ -39,10 +39,10 @@ async function look() {
     const cell = await locate(due); // Rechecks `due`, in case another tab got a fix first.
     if (cell !== loadLocalState().said) await sendCell(cell, () => call('Nearby.Move', { cell }));
     locationError.value = undefined;
-  } catch (no) {
-    if (no === 'denied') withdrawn();
-    else if (no === 'private') explain(no);
-    else if (no !== 'offline') setLocationError(no);
+  } catch (error) {
+    if (error === 'denied') withdrawn();
+    else if (error === 'private') explain(error);
+    else if (error !== 'offline') setLocationError(error);
   } finally {
     locating = false;
   }

@@ -59,8 +59,8 @@ export const showAgain = () =>
  */
 export const showFor = (minutes: number) =>
   attempt(() =>
-    call('Nearby.Show', { minutes }).catch((no: KithError) => {
-      if (no.code !== 'invalid') throw no;
+    call('Nearby.Show', { minutes }).catch((error: KithError) => {
+      if (error.code !== 'invalid') throw error;
     }),
   );
 
@@ -95,7 +95,7 @@ function Consent({ minutes }: { minutes: number }) {
   return (
     <Sheet title={strings.consentAsk}>
       <div class="pad scroll" tabIndex={0}>
-        {strings.consentSays.map((text, i) => (
+        {strings.consentDescription.map((text, i) => (
           <p key={text} class={i ? 'soft' : ''}>
             {text}
           </p>

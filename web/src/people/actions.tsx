@@ -26,7 +26,7 @@ const openNaming = async (id: string) => openSheet((await import('./contact-name
 export function PersonActions({ id }: { id: string }) {
   const { contact_name, blocked } = person(id);
   if (isAssistant(id))
-    return <Lazy load={() => import('../assistant/group.tsx')} what="AssistantDetails" props={{ id }} quiet />;
+    return <Lazy load={() => import('../assistant/group.tsx')} name="AssistantDetails" props={{ id }} quiet />;
   return (
     <>
       {canStartSecretChat(id) && (
@@ -38,10 +38,10 @@ export function PersonActions({ id }: { id: string }) {
         </li>
       )}
       {(trust.value.has(id) || isEncrypted(directWith(id)?.conversation_id)) && (
-        <Lazy load={() => import('../encryption/details.tsx')} what="SafetyNumberRow" props={{ user: id }} quiet />
+        <Lazy load={() => import('../encryption/details.tsx')} name="SafetyNumberRow" props={{ user: id }} quiet />
       )}
       {isBot(id) ? (
-        <Lazy key={id} load={() => import('../bots/profile.tsx')} what="BotProfileRows" props={{ id }} quiet />
+        <Lazy key={id} load={() => import('../bots/profile.tsx')} name="BotProfileRows" props={{ id }} quiet />
       ) : (
         <>
           {!blocked && <Friendship id={id} />}

@@ -22,7 +22,7 @@ export function Activity({ matches }: { matches: (user: string) => boolean }) {
   const through = Math.max(0, ...highlighted);
   useEffect(() => {
     if (!through) return;
-    const mark = () => void personNotices.does('Notices.MarkPeopleSeen', { through }).catch(() => {});
+    const mark = () => void personNotices.mutate('Notices.MarkPeopleSeen', { through }).catch(() => {});
     if (!document.hidden) return mark();
     addEventListener('visibilitychange', mark, { once: true });
     return () => removeEventListener('visibilitychange', mark);

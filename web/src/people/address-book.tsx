@@ -54,7 +54,7 @@ export function AddressBook() {
     skipped.value = 0;
     wrong.value = '';
     try {
-      if (!consent?.given) await consents.does('Consents.Give', { purpose: 'contacts', version: consent?.version });
+      if (!consent?.given) await consents.mutate('Consents.Give', { purpose: 'contacts', version: consent?.version });
       for (let i = 0; i < all.length; i += atOnce) {
         sent.value = i;
         const reply = await call('Contacts.Import', { contacts: all.slice(i, i + atOnce), calling_code: callingCode });
@@ -90,7 +90,7 @@ export function AddressBook() {
             </button>
           )}
         </p>
-        {!book && sent.value === undefined && <p class="small soft">{strings.book.fileSays}</p>}
+        {!book && sent.value === undefined && <p class="small soft">{strings.book.fileDescription}</p>}
         {book && <UploadPreview book={book} cut={cards.value!.length === maxCards} prefix={prefix} />}
         {wrong.value && (
           <p class="small error-text" role="alert">
@@ -158,9 +158,9 @@ function Matches() {
   const forget = () =>
     confirm(
       strings.book.forgetAsk,
-      strings.book.forgetSays,
+      strings.book.forgetDescription,
       strings.book.forget,
-      () => void contacts.does('Contacts.Forget', {}).catch(() => {}),
+      () => void contacts.mutate('Contacts.Forget', {}).catch(() => {}),
     );
   return (
     <>

@@ -11,9 +11,9 @@ import { blocked } from '../store/blocked.ts';
 import { strings } from './strings.ts';
 
 const block = (ids: readonly string[]) => {
-  for (const user_id of ids) void blocked.does('Privacy.Block', { user_id }).catch(() => {});
+  for (const user_id of ids) void blocked.mutate('Privacy.Block', { user_id }).catch(() => {});
 };
-const unblock = (user_id: string) => void blocked.does('Privacy.Unblock', { user_id }).catch(() => {}); // The outbox reports the error.
+const unblock = (user_id: string) => void blocked.mutate('Privacy.Unblock', { user_id }).catch(() => {}); // The outbox reports the error.
 
 export const BlockedUsers = () => (
   <Sheet title={strings.blocked}>

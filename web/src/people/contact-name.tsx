@@ -19,12 +19,12 @@ export const contactNameSheet = (id: string) => () => {
     closeSheet();
     setContactName(id, { first_name: first.value.trim(), last_name: last.value.trim() });
   };
-  const field = (says: string, text: typeof first, focus = false) => (
+  const field = (description: string, text: typeof first, focus = false) => (
     <label class="field">
       <input
         autofocus={focus}
-        placeholder={says}
-        aria-label={says}
+        placeholder={description}
+        aria-label={description}
         dir="auto"
         autocomplete="off"
         value={text.value}

@@ -15,10 +15,10 @@ export function applyAction(contacts: readonly SavedContact[], { method, request
 
 export const contacts = userResource<readonly SavedContact[]>({
   key: 'contacts',
-  first: [],
-  after: applyAction,
+  initial: [],
+  apply: applyAction,
   events: ['ContactChanged'],
-  ask: (call) =>
+  fetcher: (call) =>
     fetchAllPages(async (cursor) => {
       const { contacts: items = [], cursor: next } = await call('Contacts.List', { cursor });
       return { items, cursor: next };
@@ -42,7 +42,7 @@ export function setContactName(user_id: string, contact_name: ContactName | unde
   const before = person(user_id).contact_name;
   updatePeople([{ user_id, contact_name }]);
   const done = contact_name
-    ? contacts.does('Contacts.Save', { user_id, ...contact_name })
-    : contacts.does('Contacts.Remove', { user_id });
+    ? contacts.mutate('Contacts.Save', { user_id, ...contact_name })
+    : contacts.mutate('Contacts.Remove', { user_id });
   done.catch(() => updatePeople([{ user_id, contact_name: before }])); // The outbox reports the error.
 }

@@ -14,11 +14,11 @@ import { strings } from './strings.ts';
 
 export function FollowButton({ id }: { id: string }) {
   const page = pageOf(id);
-  const asked = useSignal(false);
+  const requested = useSignal(false);
   const ask = () =>
     call('Pages.Get', { user_id: id }).then(
       (r) => {
-        asked.value = Boolean(r.asked);
+        requested.value = Boolean(r.asked);
       },
       () => {},
     );
@@ -26,7 +26,7 @@ export function FollowButton({ id }: { id: string }) {
     if (connected.value && !page) void ask();
   }, [id, !page, connected.value]);
   const end = () => {
-    asked.value = false;
+    requested.value = false;
     void enqueue('Pages.Unfollow', { user_id: id }).then(scheduleSync, ask);
   };
   if (page) {
@@ -56,7 +56,7 @@ export function FollowButton({ id }: { id: string }) {
       </a>
     </li>
   );
-  if (asked.value)
+  if (requested.value)
     return (
       <>
         <li>
@@ -73,7 +73,7 @@ export function FollowButton({ id }: { id: string }) {
     const here = route.value.at === 'chat' ? route.value.conversation : undefined;
     enqueue('Pages.Follow', { user_id: id, conversation_id: commonGroups(id)[0]?.conversation_id ?? here }).then(
       (r) => {
-        asked.value = !r.conversation_id;
+        requested.value = !r.conversation_id;
         scheduleSync();
       },
       () => {},

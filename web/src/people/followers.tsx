@@ -50,7 +50,7 @@ const listing = (user_id: string, which: ListKind) => () => {
       });
       return { items: user_ids, cursor: next };
     },
-    (there, more) => [...there, ...more],
+    (existing, more) => [...existing, ...more],
   );
   const shown = (items.value ?? []).filter((id) => !removed.value.includes(id));
   const remove = (id: string) => {
@@ -109,7 +109,7 @@ export const FollowRequests = () => (
           <button
             class="button little main"
             onClick={() =>
-              void followRequests.does('Pages.Accept', { user_id }).then(
+              void followRequests.mutate('Pages.Accept', { user_id }).then(
                 () => recordAccepted(user_id),
                 () => {},
               )
@@ -119,7 +119,7 @@ export const FollowRequests = () => (
           </button>
           <button
             class="button little"
-            onClick={() => void followRequests.does('Pages.Decline', { user_id }).catch(() => {})}
+            onClick={() => void followRequests.mutate('Pages.Decline', { user_id }).catch(() => {})}
           >
             {t.decline}
           </button>
@@ -160,7 +160,7 @@ export const OwnPage = () => (
     <Rows>
       <li>
         <button class="wide" onClick={() => void openOwnPage()}>
-          <RowLabel name={strings.writeThere} hint={strings.yourPageSays} />
+          <RowLabel name={strings.writeThere} hint={strings.yourPageDescription} />
           <span class="value">
             <Icon name="next" small />
           </span>

@@ -16,7 +16,7 @@ import { QuestionImage } from './question-image.tsx';
 import { strings } from './strings.ts';
 
 /** The server's limits on the number of questions and on the length of each question or answer. */
-const most = 3;
+const max = 3;
 const longest = 100;
 
 /** A Draft is a question being edited. `file` is an image that has not been uploaded yet. */
@@ -52,14 +52,14 @@ export function FriendPolicySheet() {
     });
     const saved = sent.some((q) => q.file)
       ? enqueueWithFiles('Friends.SetRules', request)
-      : friendPolicy.does('Friends.SetRules', request());
+      : friendPolicy.mutate('Friends.SetRules', request());
     if (!sent.some((q) => q.file || q.image)) closeSheet(); // The server can reject an image, so that form stays open.
     [busy.value, error.value] = [true, ''];
     try {
       await saved;
       if (form.current) closeSheet();
-    } catch (no) {
-      if (form.current) [busy.value, error.value, lastError.value] = [false, (no as KithError).message, ''];
+    } catch (err) {
+      if (form.current) [busy.value, error.value, lastError.value] = [false, (err as KithError).message, ''];
     }
   };
   return (
@@ -71,7 +71,7 @@ export function FriendPolicySheet() {
               key={w}
               group="befriend"
               name={strings.ways[w].name}
-              hint={strings.ways[w].says}
+              hint={strings.ways[w].description}
               on={chosen.value === w}
               choose={() => {
                 chosen.value = w;
@@ -80,16 +80,16 @@ export function FriendPolicySheet() {
           ))}
         </ul>
         {asks &&
-          Array.from({ length: Math.min(most, written.length + 1) }, (_, i) => (
+          Array.from({ length: Math.min(max, written.length + 1) }, (_, i) => (
             <fieldset key={i} class="friend-question">
               <Text
-                says={strings.question(i + 1)}
+                description={strings.question(i + 1)}
                 text={questions.value[i]?.question}
                 write={(question) => write(i, { question })}
               />
               {answered && questions.value[i]?.question?.trim() && (
                 <Text
-                  says={strings.rightAnswer}
+                  description={strings.rightAnswer}
                   text={questions.value[i]?.answer}
                   write={(answer) => write(i, { answer })}
                 />
@@ -130,14 +130,22 @@ function ImageField({ draft: { image, file }, write }: { draft: Draft; write: (w
   );
 }
 
-const Text = ({ says, text = '', write }: { says: string; text?: string; write: (text: string) => void }) => (
+const Text = ({
+  description,
+  text = '',
+  write,
+}: {
+  description: string;
+  text?: string;
+  write: (text: string) => void;
+}) => (
   <label class="field">
     <input
       dir="auto"
       autocomplete="off"
       maxLength={longest}
-      placeholder={says}
-      aria-label={says}
+      placeholder={description}
+      aria-label={description}
       value={text}
       onInput={(e) => write(e.currentTarget.value)}
     />

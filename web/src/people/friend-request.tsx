@@ -31,8 +31,8 @@ export const friendRequestSheet = (id: string) => () => {
         (r) => {
           rules.value = r;
         },
-        (no: KithError) => {
-          refused.value = no.message;
+        (error: KithError) => {
+          refused.value = error.message;
         },
       );
   }, [connected.value]);
@@ -42,21 +42,21 @@ export const friendRequestSheet = (id: string) => () => {
     e.preventDefault();
     busy.value = true;
     try {
-      const { wrong } = await pendingFriends.does('Friends.SendRequest', {
+      const { wrong } = await pendingFriends.mutate('Friends.SendRequest', {
         user_id: id,
         text: text.value.trim(),
         answers: questions.map((_, i) => answers.value[i]?.trim() ?? ''),
       });
       if (!wrong) return closeSheet();
       refused.value = strings.wrongAnswer;
-    } catch (no) {
-      refused.value = (no as KithError).message;
+    } catch (error) {
+      refused.value = (error as KithError).message;
       lastError.value = ''; // The form shows the error instead.
     }
     busy.value = false;
   };
-  const answer = (i: number, says: string) => {
-    answers.value = questions.map((_, n) => (n === i ? says : (answers.value[n] ?? '')));
+  const answer = (i: number, description: string) => {
+    answers.value = questions.map((_, n) => (n === i ? description : (answers.value[n] ?? '')));
   };
   return (
     <Sheet title={strings.askFriend}>
@@ -66,7 +66,7 @@ export const friendRequestSheet = (id: string) => () => {
             ? strings.noNewFriends(name)
             : questions.length
               ? strings.hasQuestions(name)
-              : strings.askSays(name)}
+              : strings.askDescription(name)}
         </p>
         {questions.map((q, i) => (
           <label key={q} class="friend-question">

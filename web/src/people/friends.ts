@@ -7,20 +7,20 @@ import { updatePeople, me } from '../store/state.ts';
 import { pendingFriends } from '../store/pending-friends.ts';
 
 /** applyAction optimistically applies a pending action to the friend list. */
-function applyAction(there: readonly Friend[], { method, request }: Action): readonly Friend[] {
+function applyAction(existing: readonly Friend[], { method, request }: Action): readonly Friend[] {
   if (method === 'Friends.Tag')
-    return there.map((f) =>
+    return existing.map((f) =>
       f.user_id === request.user_id ? { ...f, starred: request.starred, tags: request.tags } : f,
     );
-  return method === 'Friends.Remove' ? there.filter((f) => f.user_id !== request.user_id) : there;
+  return method === 'Friends.Remove' ? existing.filter((f) => f.user_id !== request.user_id) : existing;
 }
 
 export const friends = userResource<readonly Friend[]>({
   key: 'friends',
-  first: [],
-  after: applyAction,
+  initial: [],
+  apply: applyAction,
   events: ['FriendChanged', 'FriendTagged'],
-  ask: (call) =>
+  fetcher: (call) =>
     fetchAllPages(async (cursor) => {
       const { friends: items = [], cursor: next } = await call('Friends.List', { cursor });
       return { items, cursor: next };
@@ -40,17 +40,17 @@ export type FriendPolicy = (typeof friendPolicies)[number];
 /** The current user's policy, or undefined while loading. */
 export const friendPolicy = userResource<FriendRulesResponse | undefined>({
   key: 'friend rules',
-  first: undefined,
+  initial: undefined,
   events: ['FriendRulesChanged'],
-  after: (there, { method, request }) =>
+  apply: (existing, { method, request }) =>
     method === 'Friends.SetRules'
       ? {
           rule: request.rule,
           questions: request.questions?.map((q) => q.question!),
           images: request.questions?.map((q) => q.image ?? ''),
         }
-      : there,
-  ask: (call) => call('Friends.Rules', { user_id: me.value }),
+      : existing,
+  fetcher: (call) => call('Friends.Rules', { user_id: me.value }),
 });
 
 export const friendPolicyOf = ({ rule }: FriendRulesResponse): FriendPolicy =>
@@ -59,13 +59,14 @@ export const friendPolicyOf = ({ rule }: FriendRulesResponse): FriendPolicy =>
 /** accept accepts a friend request optimistically, and rolls back if the server rejects the call. */
 export function accept(user_id: string) {
   updatePeople([{ user_id, friend: true }]);
-  pendingFriends.does('Friends.Accept', { user_id }).catch(() => updatePeople([{ user_id, friend: false }]));
+  pendingFriends.mutate('Friends.Accept', { user_id }).catch(() => updatePeople([{ user_id, friend: false }]));
 }
-export const decline = (user_id: string) => void pendingFriends.does('Friends.Decline', { user_id }).catch(() => {});
-export const withdraw = (user_id: string) => void pendingFriends.does('Friends.Withdraw', { user_id }).catch(() => {});
+export const decline = (user_id: string) => void pendingFriends.mutate('Friends.Decline', { user_id }).catch(() => {});
+export const withdraw = (user_id: string) =>
+  void pendingFriends.mutate('Friends.Withdraw', { user_id }).catch(() => {});
 export const tag = (user_id: string, starred: boolean, tags: string[]) =>
-  void friends.does('Friends.Tag', { user_id, starred, tags }).catch(() => {});
+  void friends.mutate('Friends.Tag', { user_id, starred, tags }).catch(() => {});
 export function remove(user_id: string) {
   updatePeople([{ user_id, friend: false }]);
-  friends.does('Friends.Remove', { user_id }).catch(() => updatePeople([{ user_id, friend: true }]));
+  friends.mutate('Friends.Remove', { user_id }).catch(() => updatePeople([{ user_id, friend: true }]));
 }

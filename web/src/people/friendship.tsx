@@ -19,16 +19,18 @@ export function Friendship({ id }: { id: string }) {
   const request = pendingFriends.value.find((r) => r.user_id === id);
   if (person(id).friend) {
     const end = () =>
-      confirm(strings.endFriendshipAsk(name), strings.endFriendshipSays, strings.endFriendship, () => remove(id));
+      confirm(strings.endFriendshipAsk(name), strings.endFriendshipDescription, strings.endFriendship, () =>
+        remove(id),
+      );
     return (
       <>
-        <FriendshipStatus says={strings.areFriends} act={strings.endFriendship} does={end} />
+        <FriendshipStatus description={strings.areFriends} act={strings.endFriendship} perform={end} />
         <Tags id={id} />
       </>
     );
   }
   if (request?.sent)
-    return <FriendshipStatus says={strings.youAsked} act={strings.takeBack} does={() => withdraw(id)} />;
+    return <FriendshipStatus description={strings.youAsked} act={strings.takeBack} perform={() => withdraw(id)} />;
   if (request) return <IncomingRequest request={request} name={name} />;
   return (
     <li>
@@ -40,11 +42,11 @@ export function Friendship({ id }: { id: string }) {
   );
 }
 
-const FriendshipStatus = ({ says, act, does }: { says: string; act: string; does: () => void }) => (
+const FriendshipStatus = ({ description, act, perform }: { description: string; act: string; perform: () => void }) => (
   <li>
     <Icon name="people" />
-    <b class="grow">{says}</b>
-    <button class="button little" onClick={does}>
+    <b class="grow">{description}</b>
+    <button class="button little" onClick={perform}>
       {act}
     </button>
   </li>
@@ -61,9 +63,9 @@ function IncomingRequest({
   request: PendingFriend;
   name: string;
 }) {
-  const [sought] = useState(hasInteracted);
+  const [query] = useState(hasInteracted);
   const agree = () =>
-    sought
+    query
       ? accept(user_id)
       : confirm(
           strings.wantsFriend(name),

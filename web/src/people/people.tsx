@@ -81,18 +81,18 @@ const openAddressBook = async () => openSheet((await import('./address-book.tsx'
 
 function List({ who }: { who: string }) {
   const kind = useSignal<Kind>('all');
-  const sought = useSignal('');
+  const query = useSignal('');
   const tag = useSignal('');
   const wanted = kind.value === 'friends' && allTags.value.includes(tag.value) ? tag.value : '';
   useEffect(() => void loadAcquaintances(), []);
   const requests = incomingFriendRequests();
-  const asked = useSignal(false);
+  const requested = useSignal(false);
   useEffect(() => {
-    if (route.value.at === 'people' && route.value.activity) [kind.value, asked.value] = ['activity', false];
+    if (route.value.at === 'people' && route.value.activity) [kind.value, requested.value] = ['activity', false];
   }, [route.value]);
   const toFollow = followRequests.value.length;
-  const inRequests = asked.value && requests.length + toFollow > 0;
-  const words = wordsOf(sought.value);
+  const inRequests = requested.value && requests.length + toFollow > 0;
+  const words = wordsOf(query.value);
   const known = [
     ...new Set([...friends.value, ...contacts.value].map((p) => p.user_id!).concat(acquaintances.value)),
   ].map(person);
@@ -111,7 +111,7 @@ function List({ who }: { who: string }) {
             class="icon back"
             aria-label={t.back}
             onClick={() => {
-              asked.value = false;
+              requested.value = false;
             }}
           >
             <Icon name="back" />
@@ -122,7 +122,7 @@ function List({ who }: { who: string }) {
           <RequestsButton
             n={requests.length + toFollow}
             show={() => {
-              asked.value = true;
+              requested.value = true;
             }}
           />
         )}
@@ -146,9 +146,9 @@ function List({ who }: { who: string }) {
             id="search"
             placeholder={t.search}
             aria-label={strings.searchPeople}
-            value={sought.value}
+            value={query.value}
             onInput={(e) => {
-              sought.value = e.currentTarget.value;
+              query.value = e.currentTarget.value;
             }}
             onKeyDown={focusList}
           />
@@ -185,7 +185,11 @@ function List({ who }: { who: string }) {
           {inRequests
             ? requests.map((r) => (
                 <li key={r.user_id}>
-                  <Row person={person(r.user_id!)} here={r.user_id === who} says={r.text || strings.wantsFriend('')} />
+                  <Row
+                    person={person(r.user_id!)}
+                    here={r.user_id === who}
+                    description={r.text || strings.wantsFriend('')}
+                  />
                 </li>
               ))
             : shown.map((p) => (
@@ -193,7 +197,7 @@ function List({ who }: { who: string }) {
                   <Row
                     person={p}
                     here={p.user_id === who}
-                    says={newcomers.value.has(p.user_id) ? strings.hasJoined : undefined}
+                    description={newcomers.value.has(p.user_id) ? strings.hasJoined : undefined}
                   />
                 </li>
               ))}
@@ -231,7 +235,7 @@ function List({ who }: { who: string }) {
   );
 }
 
-const Row = ({ person: p, here, says }: { person: Person; here: boolean; says?: string }) => (
+const Row = ({ person: p, here, description }: { person: Person; here: boolean; description?: string }) => (
   <a href={toPerson(p.user_id)} aria-current={here ? 'true' : undefined} data-item tabIndex={-1}>
     <PersonAvatar id={p.user_id} presence />
     <span class="two-line">
@@ -253,7 +257,11 @@ const Row = ({ person: p, here, says }: { person: Person; here: boolean; says?: 
       </span>
       <span>
         <span class="subtitle truncate" dir="auto">
-          {says ? says : p.blocked ? strings.isBlocked : presenceLabel(p) || (p.username && `@${p.username}`)}
+          {description
+            ? description
+            : p.blocked
+              ? strings.isBlocked
+              : presenceLabel(p) || (p.username && `@${p.username}`)}
         </span>
       </span>
     </span>

@@ -57,7 +57,7 @@ export function Person({ id }: { id: string }) {
 
 /** ProfileHeader renders the avatar, name and other fields of a user's card. */
 export function ProfileHeader({ person: p, children }: { person: Known; children?: ComponentChildren }) {
-  const there = presenceLabel(p);
+  const presence = presenceLabel(p);
   const name = nameOf(p);
   const mark = p.mark as BadgeKind | undefined;
   return (
@@ -97,7 +97,7 @@ export function ProfileHeader({ person: p, children }: { person: Known; children
           {p.bio}
         </p>
       )}
-      {there && !p.assistant && <p class="chip">{there}</p>}
+      {presence && !p.assistant && <p class="chip">{presence}</p>}
       {!p.gone && !p.assistant && !isBot(p.user_id) && <FollowCounts person={p} />}
       {children}
     </div>

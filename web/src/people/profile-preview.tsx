@@ -102,7 +102,7 @@ export function ProfilePreview() {
       ) : (
         !connected.value && <p class="small soft">{strings.needsConnection}</p>
       )}
-      <Lazy load={() => import('../rights/requester.tsx')} what="DataRights" quiet />
+      <Lazy load={() => import('../rights/requester.tsx')} name="DataRights" quiet />
     </aside>
   );
 }
@@ -127,7 +127,7 @@ function Card({ seen: { card, decisions }, who }: { seen: PreviewResult; who: st
         </ProfileHeader>
       </div>
       {decisions.some((d) => d.reason === 'BLOCKED') ? (
-        <p class="small soft below">{strings.blockedSays(who)}</p>
+        <p class="small soft below">{strings.blockedDescription(who)}</p>
       ) : (
         <ul class="hidden small">
           {hidden.map((d) => (

@@ -33,7 +33,7 @@ export function RequestBar({ dialog: d }: { dialog: Dialog }) {
           )}
           <button
             class="button bad"
-            onClick={() => confirm(t.deleteChat, strings.deleteChatSays, t.delete, () => decline(d))}
+            onClick={() => confirm(t.deleteChat, strings.deleteChatDescription, t.delete, () => decline(d))}
           >
             {t.deleteChat}
           </button>
@@ -92,7 +92,7 @@ function accept(d: Dialog) {
 }
 
 const askDecline = (d: Dialog) =>
-  confirm(strings.declineAsk(nameOf(person(d.peer!))), strings.declineSays, t.decline, () => decline(d));
+  confirm(strings.declineAsk(nameOf(person(d.peer!))), strings.declineDescription, t.decline, () => decline(d));
 
 function decline(d: Dialog) {
   navigate('#/');

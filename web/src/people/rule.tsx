@@ -35,7 +35,7 @@ export const ruleSheet = (act: RuleAction) => () => {
       rule === 'RULE_UNSPECIFIED'
         ? others
         : [...others, ...user_ids.map((user_id) => ({ user_id, allowed: rule === 'ALLOWED' }))];
-    rules.does('Privacy.SetException', { act, user_ids: [...user_ids], rule }).then(ask, ask);
+    rules.mutate('Privacy.SetException', { act, user_ids: [...user_ids], rule }).then(ask, ask);
   };
   const now = ruleFor(act)?.audience;
   const part = (allowed: boolean) => (
@@ -61,14 +61,14 @@ export const ruleSheet = (act: RuleAction) => () => {
   return (
     <Sheet title={strings.acts[act].name}>
       <div class="scroll">
-        <p class="pad small soft">{strings.acts[act].says}</p>
+        <p class="pad small soft">{strings.acts[act].description}</p>
         <ul class="rows">
           {audiences.slice(isUnder16() ? audiences.indexOf('CONTACTS') : 0).map((a) => (
             <Radio
               key={a}
               group={act}
               name={strings.audiences[a].name}
-              hint={act === 'SEE_NEARBY' && a === 'ACQUAINTED' ? strings.directOnly : strings.audiences[a].says}
+              hint={act === 'SEE_NEARBY' && a === 'ACQUAINTED' ? strings.directOnly : strings.audiences[a].description}
               on={now === a}
               choose={() => setAudience(act, a)}
             />

@@ -41,23 +41,23 @@ export function applyAction(rules: Rules, { method, request }: Action): Rules {
 /** The user's privacy rules. Empty until loaded. */
 export const rules = userResource<Rules>({
   key: 'rules',
-  first: [],
-  after: applyAction,
+  initial: [],
+  apply: applyAction,
   events: ['PrivacyChanged'],
-  ask: async (call) => (await call('Privacy.Get', {})).settings ?? [],
+  fetcher: async (call) => (await call('Privacy.Get', {})).settings ?? [],
 });
 
 export const ruleFor = (act: PrivacyAction) => rules.value.find((r) => r.act === act);
 /** asksGender reports whether profiles have a gender. If not, the server omits its rule. */
 export const asksGender = () => Boolean(ruleFor('SEE_GENDER'));
 export const setAudience = (act: PrivacyAction, audience: Audience) =>
-  void rules.does('Privacy.Set', { act, audience }).catch(() => {}); // The outbox reports the error.
+  void rules.mutate('Privacy.Set', { act, audience }).catch(() => {}); // The outbox reports the error.
 
 /** Whether the user sends read receipts, or undefined while loading. */
 export const sharesReadReceipts = userResource<boolean | undefined>({
   key: 'sharing',
-  first: undefined,
+  initial: undefined,
   events: ['SharingChanged'],
-  ask: async (call) => (await call('Receipts.Sharing', {})).on ?? false,
-  after: (on, { method, request }) => (method === 'Receipts.SetSharing' ? (request.on ?? false) : on),
+  fetcher: async (call) => (await call('Receipts.Sharing', {})).on ?? false,
+  apply: (on, { method, request }) => (method === 'Receipts.SetSharing' ? (request.on ?? false) : on),
 });

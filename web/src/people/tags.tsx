@@ -51,7 +51,7 @@ const tagging = (id: string) => () => {
       <ul class="rows">
         <Switch
           name={strings.starred}
-          hint={strings.starredSays}
+          hint={strings.starredDescription}
           on={starred.value}
           set={(on) => {
             starred.value = on;

@@ -22,7 +22,7 @@ export function Landing() {
   document.title = strings.title;
   return (
     <div class="portal-landing">
-      <Lazy load={() => import('../accounts/sign-in.tsx')} what="SignIn" props={{ heading: strings.title }} />
+      <Lazy load={() => import('../accounts/sign-in.tsx')} name="SignIn" props={{ heading: strings.title }} />
       <aside>
         <h2>{strings.headline}</h2>
         <ul>
@@ -104,9 +104,9 @@ export function Account({ developer }: { developer: Developer }) {
       {tab === 'terms' && <Warning text={strings.deleteAccountWarning} />}
       <div class="sheet">
         {tab === 'profile' && <Profile developer={developer} />}
-        {tab === 'security' && <Lazy load={() => import('../accounts/security.tsx')} what="Security" />}
-        {tab === 'devices' && <Lazy load={() => import('../accounts/devices.tsx')} what="Devices" />}
-        {tab === 'terms' && <Lazy load={() => import('../legal/terms.tsx')} what="Terms" />}
+        {tab === 'security' && <Lazy load={() => import('../accounts/security.tsx')} name="Security" />}
+        {tab === 'devices' && <Lazy load={() => import('../accounts/devices.tsx')} name="Devices" />}
+        {tab === 'terms' && <Lazy load={() => import('../legal/terms.tsx')} name="Terms" />}
       </div>
     </>
   );

@@ -82,7 +82,7 @@ function Section({ list }: { list: ListAppsResponse }) {
   return (
     <>
       <PageHeader title={strings.support} />
-      <Lazy load={() => import('../help/help.tsx')} what="Help" />
+      <Lazy load={() => import('../help/help.tsx')} name="Help" />
     </>
   );
 }

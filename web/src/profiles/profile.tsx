@@ -45,35 +45,35 @@ export function Profile() {
       </div>
       <Rows>
         <Field
-          says={t.firstName}
+          description={t.firstName}
           value={p.first_name}
           save={(first_name) => updateProfile({ first_name })}
           complete="given-name"
         />
         <Field
-          says={t.lastName}
+          description={t.lastName}
           value={p.last_name}
           save={(last_name) => updateProfile({ last_name })}
           complete="family-name"
         />
-        <Field says={t.bio} value={p.bio} save={(bio) => updateProfile({ bio })} hint={t.bioSays} />
+        <Field description={t.bio} value={p.bio} save={(bio) => updateProfile({ bio })} hint={t.bioDescription} />
         {asksGender() && (
           <Field
-            says={t.gender}
+            description={t.gender}
             value={genderOf(p.gender ?? '')}
             save={(written) => updateProfile({ gender: normalizeGender(written) })}
-            hint={t.genderSays}
+            hint={t.genderDescription}
             among={genderSuggestions()}
           />
         )}
         <Field
-          says={t.shownNumber}
+          description={t.shownNumber}
           value={p.phone_number}
           save={(written) => updateProfile({ phone_number: written.trim() })}
-          hint={t.shownNumberSays}
+          hint={t.shownNumberDescription}
           complete="tel"
         />
-        <Field says={t.status} value={p.presence?.status} save={setStatus} hint={t.statusSays} />
+        <Field description={t.status} value={p.presence?.status} save={setStatus} hint={t.statusDescription} />
       </Rows>
       <h2>{t.username}</h2>
       <Username />
@@ -86,7 +86,7 @@ export function Profile() {
 }
 
 interface FieldProps {
-  says: string;
+  description: string;
   value?: string;
   hint?: string;
   complete?: string;
@@ -95,7 +95,7 @@ interface FieldProps {
 }
 
 /** Field is a text input that saves on blur. If saving fails, it keeps the text and shows the error. */
-function Field({ says, value = '', hint, complete = 'off', among, save }: FieldProps) {
+function Field({ description, value = '', hint, complete = 'off', among, save }: FieldProps) {
   const text = useSignal<string | undefined>(undefined);
   const refused = useSignal('');
   const keep = async () => {
@@ -116,12 +116,12 @@ function Field({ says, value = '', hint, complete = 'off', among, save }: FieldP
   return (
     <li class="input-row">
       <label>
-        <b>{says}</b>
+        <b>{description}</b>
         <input
           dir="auto"
           autocomplete={complete as 'off'}
           placeholder={hint}
-          list={among && says}
+          list={among && description}
           value={text.value ?? value}
           aria-invalid={Boolean(refused.value)}
           onInput={(e) => {
@@ -134,7 +134,7 @@ function Field({ says, value = '', hint, complete = 'off', among, save }: FieldP
         />
       </label>
       {among && (
-        <datalist id={says}>
+        <datalist id={description}>
           {among.map((word) => (
             <option key={word} value={word} />
           ))}

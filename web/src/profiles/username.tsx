@@ -23,9 +23,9 @@ const again = () => void fetchProfiles([me.value]);
  * used to sign in.
  */
 const rename = (method: 'Profiles.ClaimName' | 'Profiles.DropName', username: string) =>
-  void enqueue(method, { username }).catch(async (no: KithError) => {
+  void enqueue(method, { username }).catch(async (error: KithError) => {
     again();
-    if (no.code !== 'denied' || !canRefreshToken()) return;
+    if (error.code !== 'denied' || !canRefreshToken()) return;
     lastError.value = '';
     (await import('../accounts/credentials.ts')).withReauthentication(() => {
       closeSheet();
@@ -63,7 +63,7 @@ export function Username() {
     rename('Profiles.ClaimName', username);
   };
   const drop = () =>
-    confirm(t.dropName(now), t.dropNameSays, t.drop, () => {
+    confirm(t.dropName(now), t.dropNameDescription, t.drop, () => {
       updatePeople([{ user_id: me.value, username: undefined }]);
       text.value = known.value = undefined;
       rename('Profiles.DropName', now);
@@ -78,7 +78,7 @@ export function Username() {
               autocomplete="off"
               autocapitalize="none"
               spellcheck={false}
-              placeholder={t.usernameSays}
+              placeholder={t.usernameDescription}
               aria-label={t.username}
               aria-describedby="standing"
               value={text.value ?? now}

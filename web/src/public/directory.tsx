@@ -89,12 +89,12 @@ function UsernameRedirect({ username, start }: Props) {
           else if (location.hash === here)
             location.replace(conversation_id ? toChat(conversation_id) : toPerson(user_id));
         },
-        (no: KithError) => {
-          error.value = no.retryable ? no.message : strings.notFound(username);
+        (err: KithError) => {
+          error.value = err.retryable ? err.message : strings.notFound(username);
         },
       );
   }, [connected.value]);
-  if (bot.value) return <Lazy load={loadBotStart} what="BotDeepLink" props={{ id: bot.value, parameter: start! }} />;
+  if (bot.value) return <Lazy load={loadBotStart} name="BotDeepLink" props={{ id: bot.value, parameter: start! }} />;
   return (
     <section class="main-pane empty">
       {error.value && (

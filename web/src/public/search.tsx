@@ -36,8 +36,8 @@ async function nextPage({ words = '', chats, cursor }: Results): Promise<Results
   let error: string | undefined;
   const [exact, page] = await Promise.all([
     cursor ? [] : lookUp(words).catch(() => []),
-    call('Discovery.Find', { words: words.replace(/^@/, ''), chats_only: true, cursor }).catch((no: KithError) => {
-      error = no.message;
+    call('Discovery.Find', { words: words.replace(/^@/, ''), chats_only: true, cursor }).catch((err: KithError) => {
+      error = err.message;
       return { found: [], cursor };
     }),
   ]);

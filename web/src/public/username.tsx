@@ -16,8 +16,8 @@ export function UsernameSheet({ group: { conversation_id = 0, username: current 
   const save = (e: Event) => {
     e.preventDefault();
     busy.value = true;
-    call('Groups.SetUsername', { conversation_id, username }).then(closeSheet, (no: KithError) => {
-      [error.value, busy.value] = [no.message, false];
+    call('Groups.SetUsername', { conversation_id, username }).then(closeSheet, (err: KithError) => {
+      [error.value, busy.value] = [err.message, false];
     });
   };
   const makePrivate = () =>

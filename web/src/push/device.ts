@@ -32,11 +32,11 @@ addEventListener('focus', readPermission); // The user may have changed it in th
 
 export const push = userResource<GetPushResponse | undefined>({
   key: 'push',
-  first: undefined,
+  initial: undefined,
   events: ['PushChanged'],
-  ask: (call) => call('Push.Get', {}),
-  after: (there, { method, request }) =>
-    method === 'Push.SetSettings' ? { ...there, settings: request.settings } : there,
+  fetcher: (call) => call('Push.Get', {}),
+  apply: (existing, { method, request }) =>
+    method === 'Push.SetSettings' ? { ...existing, settings: request.settings } : existing,
 });
 
 export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -47,7 +47,7 @@ export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
  */
 export function changePushSettings(change: PushSettings) {
   const settings = { ...push.peek()?.settings, ...change, language: language.peek(), time_zone: timeZone() };
-  push.does('Push.SetSettings', { settings }).catch(() => {}); // The outbox already shows the error in a toast.
+  push.mutate('Push.SetSettings', { settings }).catch(() => {}); // The outbox already shows the error in a toast.
 }
 
 /** requestPermission shows the browser's notification prompt. It must be called from a user gesture. */
@@ -76,9 +76,9 @@ export async function register() {
 async function subscription(vapid: string): Promise<PushSubscription> {
   const key = Uint8Array.from(atob(vapid.replaceAll('-', '+').replaceAll('_', '/')), (c) => c.charCodeAt(0));
   const { pushManager } = await navigator.serviceWorker.ready;
-  const there = await pushManager.getSubscription();
-  if (there && new Uint8Array(there.options.applicationServerKey ?? []).join() === key.join()) return there;
-  await there?.unsubscribe();
+  const existing = await pushManager.getSubscription();
+  if (existing && new Uint8Array(existing.options.applicationServerKey ?? []).join() === key.join()) return existing;
+  await existing?.unsubscribe();
   return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key });
 }
 
@@ -110,8 +110,8 @@ function renew() {
     () => {
       renewed.value = true;
     },
-    (no) => {
-      if (no instanceof KithError && no.code === 'denied') void unsubscribe(); // Consent was withdrawn. Other errors are retried on reconnect.
+    (error) => {
+      if (error instanceof KithError && error.code === 'denied') void unsubscribe(); // Consent was withdrawn. Other errors are retried on reconnect.
     },
   );
 }

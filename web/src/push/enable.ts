@@ -53,7 +53,7 @@ export async function turnOn() {
 async function subscribe() {
   const consent = consents.value.find((c) => c.purpose === purpose);
   if (!pushOffered.value || !consent || !(await confirmTransfer(consent))) return;
-  if (!consent.given) await consents.does('Consents.Give', { purpose, version: consent.version });
+  if (!consent.given) await consents.mutate('Consents.Give', { purpose, version: consent.version });
   await register();
   changePushSettings({});
   batch(() => {

@@ -25,5 +25,5 @@ export function NotifyAllSwitch({ conversation_id }: { conversation_id: number }
       now.value = !on;
     });
   };
-  return <Switch name={strings.everything} hint={strings.everythingSays} on={now.value} set={set} />;
+  return <Switch name={strings.everything} hint={strings.everythingDescription} on={now.value} set={set} />;
 }

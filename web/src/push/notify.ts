@@ -50,12 +50,12 @@ const mustShow = /Safari/.test(navigator.userAgent) && !/Chrome/.test(navigator.
 
 async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayload) {
   const { type, tag, seq = 0, title, body, badge = 0 } = push;
-  const [there] = await registration.getNotifications({ tag });
-  const before: PushPayload | undefined = there?.data;
+  const [existing] = await registration.getNotifications({ tag });
+  const before: PushPayload | undefined = existing?.data;
   if ((before?.seq ?? 0) > seq) return; // A newer push has already been shown.
   // Only installed apps have a badge. The server does not count secret messages.
   if (tag !== 'm') void navigator.setAppBadge?.(badge).catch(() => {});
-  if (type === 'retract' && !(mustShow && body)) return there?.close();
+  if (type === 'retract' && !(mustShow && body)) return existing?.close();
   const silent = type === 'retract' || Boolean(push.silent);
   // Duplicates are silent. Security alerts and secret messages always sound, because distinct ones look identical.
   const renotify =

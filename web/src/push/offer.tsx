@@ -21,7 +21,7 @@ export function NotificationOffer() {
         <Icon name="bell" small /> {strings.offer}
       </b>
       <p class="small soft">
-        {needsInstallation ? strings.install : pushOffered.value ? strings.hereSays : strings.onlyWhileOpen}
+        {needsInstallation ? strings.install : pushOffered.value ? strings.hereDescription : strings.onlyWhileOpen}
       </p>
       <p class="button-pair">
         <button class="button little" onClick={dismiss}>

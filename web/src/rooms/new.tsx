@@ -28,8 +28,8 @@ export function NewRoom() {
       const { conversation_id = 0 } = await enqueue('Rooms.Create', { name: name.value.trim() });
       closeSheet();
       navigate(toChat(conversation_id, 'room'));
-    } catch (no) {
-      refused.value = (no as KithError).message;
+    } catch (error) {
+      refused.value = (error as KithError).message;
       busy.value = false;
     }
   };
@@ -37,7 +37,7 @@ export function NewRoom() {
     <Sheet title={strings.newRoom}>
       <div class="scroll rooms">
         <form class="form" onSubmit={(e) => void create(e)}>
-          <p class="small soft">{strings.roomSays}</p>
+          <p class="small soft">{strings.roomDescription}</p>
           <label class="field">
             <input
               autofocus

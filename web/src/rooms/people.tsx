@@ -43,7 +43,7 @@ function actsOn(visit: RoomSession, { user_id = '', kind, offered }: RoomStatus)
       ? item('star', strings.makeOwner, () =>
           confirm(
             `${strings.makeOwner}: ${nameOf(person(user_id))}`,
-            strings.makeOwnerSays,
+            strings.makeOwnerDescription,
             strings.makeOwner,
             set('OWNER'),
           ),
@@ -84,10 +84,10 @@ function People({ visit, method }: { visit: RoomSession; method: 'Rooms.People' 
   const list = useSignal<{ people: RoomStatus[]; more: boolean }>({ people: [], more: false });
   const pages = useSignal(1);
   const opened = useSignal('');
-  const asked = useRef({ at: 0, times: 0 });
+  const fetches = useRef({ at: 0, times: 0 });
   useEffect(() => {
     const load = async () => {
-      const { times } = (asked.current = { at: Date.now(), times: asked.current.times + 1 });
+      const { times } = (fetches.current = { at: Date.now(), times: fetches.current.times + 1 });
       const people: RoomStatus[] = [];
       let cursor: string | undefined = '';
       for (let i = 0; i < pages.value && cursor !== undefined; i++) {
@@ -98,11 +98,11 @@ function People({ visit, method }: { visit: RoomSession; method: 'Rooms.People' 
         people.push(...(page.people ?? []));
         cursor = page.cursor;
       }
-      if (times === asked.current.times) list.value = { people, more: Boolean(cursor) };
+      if (times === fetches.current.times) list.value = { people, more: Boolean(cursor) };
     };
     const timer = setTimeout(
       () => void load().catch(() => {}),
-      Math.max(0, asked.current.at + calm * pages.value - Date.now()),
+      Math.max(0, fetches.current.at + calm * pages.value - Date.now()),
     ); // A failed load is retried on reconnect.
     return () => clearTimeout(timer);
   }, [visit.stirred.value, pages.value]);
@@ -198,7 +198,7 @@ export function Settings({ visit }: { visit: RoomSession }) {
   const dissolve = () =>
     confirm(
       strings.dissolve,
-      strings.dissolveSays,
+      strings.dissolveDescription,
       strings.dissolve,
       () =>
         void enqueue('Rooms.Dissolve', { conversation_id }).then(
@@ -221,7 +221,7 @@ export function Settings({ visit }: { visit: RoomSession }) {
           {isRoomAdmin(visit) && (
             <Switch
               name={strings.muteAll}
-              hint={strings.muteAllSays}
+              hint={strings.muteAllDescription}
               on={Boolean(room.muted_all)}
               set={(muted_all) => void enqueue('Rooms.Change', { conversation_id, muted_all })}
             />

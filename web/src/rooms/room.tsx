@@ -33,7 +33,7 @@ export function Room({ conversation }: { conversation: number }) {
       <div class="empty-state grow pad">
         <Icon name="chats" />
         <h1>{strings.linkLeads}</h1>
-        <p class="small soft">{strings.linkLeadsSays}</p>
+        <p class="small soft">{strings.linkLeadsDescription}</p>
         <a class="button plain" href="#/">
           {t.backToChats}
         </a>
@@ -273,8 +273,8 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
     if (!ready) return;
     const text = asText(parse(draft.value));
     draft.value = { text: '' };
-    call('Rooms.Send', { conversation_id, content: { text } }).catch((no: KithError) => {
-      lastError.value = no.code === 'offline' ? t.offline : no.message;
+    call('Rooms.Send', { conversation_id, content: { text } }).catch((error: KithError) => {
+      lastError.value = error.code === 'offline' ? t.offline : error.message;
       draft.value = { text: `${ready} ${draft.value.text}`.trim() };
     });
   };

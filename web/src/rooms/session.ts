@@ -60,11 +60,11 @@ export function enterRoom({ conversation_id, about, lines, inside, out, stirred 
       about.value = now;
       stirred.value++;
     });
-  const refused = (no: KithError) => {
+  const refused = (error: KithError) => {
     out.value =
-      no.code === 'denied'
-        ? { why: 'denied', sentence: no.message }
-        : { why: no.code === 'not_found' ? 'gone' : 'ended' };
+      error.code === 'denied'
+        ? { why: 'denied', sentence: error.message }
+        : { why: error.code === 'not_found' ? 'gone' : 'ended' };
   };
   const deaf = onEvent((event) => {
     if (event.conversation !== conversation_id) return;
@@ -82,8 +82,8 @@ export function enterRoom({ conversation_id, about, lines, inside, out, stirred 
   subscription.on('subscribed', () => {
     if (about.value && (!lines.value.length || lines.value.at(-1)!.said)) add(serverNow());
     inside.value = true;
-    ask().catch((no: KithError) => {
-      if (!no.retryable || !about.value) refused(no);
+    ask().catch((error: KithError) => {
+      if (!error.retryable || !about.value) refused(error);
     });
   });
   subscription.on('unsubscribed', ({ code }) => {

@@ -63,9 +63,9 @@ function Filter({ of, among }: { of: keyof Filters; among: [string | number, str
         }}
       >
         <option value="">{any}</option>
-        {among.map(([value, says]) => (
+        {among.map(([value, description]) => (
           <option key={value} value={value}>
-            {says}
+            {description}
           </option>
         ))}
       </select>

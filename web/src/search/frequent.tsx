@@ -15,7 +15,7 @@ import { t } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 /** Number of contacts that fit in one row. */
-const most = 5;
+const max = 5;
 
 const frequent = signal<FrequentResponse | undefined>(undefined);
 
@@ -60,7 +60,7 @@ export function FrequentContacts() {
     <div class="frequent-chats">
       <h2 id="often">{strings.often}</h2>
       <ul aria-labelledby="often" {...rovingTabIndex}>
-        {people.slice(0, most).map(({ conversation_id, peer = '' }) => (
+        {people.slice(0, max).map(({ conversation_id, peer = '' }) => (
           <li key={peer}>
             <a href={toChat(conversation_id!)} data-item tabIndex={-1}>
               <PersonAvatar id={peer} presence />
@@ -92,7 +92,7 @@ export function FrequentSetting() {
       <Rows>
         <Switch
           name={strings.suggest}
-          hint={strings.suggestSays}
+          hint={strings.suggestDescription}
           on={now && !now.off}
           set={(on) => change({ off: !on }, enqueue('Search.SetFrequent', { on }))}
         />

@@ -70,23 +70,23 @@ class Search {
   next = (cursor: string) =>
     this.show(async () => {
       const { found = [], cursor: next, unindexed, fuzzy, older_comments } = await this.page(cursor);
-      const there = results.peek()!;
+      const existing = results.peek()!;
       this.pages++;
       return {
-        ...there,
-        hits: [...there.hits, ...found],
+        ...existing,
+        hits: [...existing.hits, ...found],
         cursor: next,
-        unindexed: there.unindexed || unindexed,
-        fuzzy: there.fuzzy || fuzzy,
-        older_comments: there.older_comments || older_comments,
+        unindexed: existing.unindexed || unindexed,
+        fuzzy: existing.fuzzy || fuzzy,
+        older_comments: existing.older_comments || older_comments,
         refused: undefined,
       };
     }, true);
 
   /** recheck refetches the displayed pages in the background. On failure it keeps the existing results. */
   async recheck() {
-    const there = results.peek();
-    if (busy.peek() || !there?.hits.some(unheard)) return;
+    const existing = results.peek();
+    if (busy.peek() || !existing?.hits.some(unheard)) return;
     const [hits, events]: [FoundMessage[], SyncEvent[]] = [[], []];
     const stop = onEvent((event) => events.push(event));
     try {
@@ -96,8 +96,8 @@ class Search {
         hits.push(...(page.found ?? []));
         cursor = page.cursor ?? '';
       } while (++pages < Math.min(this.pages, rechecked) && cursor);
-      if (current !== this || busy.peek() || results.peek() !== there) return;
-      [this.pages, results.value] = [pages, { ...there, hits, cursor }];
+      if (current !== this || busy.peek() || results.peek() !== existing) return;
+      [this.pages, results.value] = [pages, { ...existing, hits, cursor }];
       for (const event of events) this.hears(event);
     } catch {
       /* Retried at the next interval. */
@@ -108,10 +108,10 @@ class Search {
 
   hears(event: SyncEvent) {
     if (busy.peek()) this.meanwhile.push(event);
-    const there = results.peek();
-    if (!there?.hits.some((hit) => removes(event, hit) || alters(event, hit))) return;
-    results.value = { ...there, hits: there.hits.filter((hit) => !removes(event, hit)) };
-    if (there.hits.some((hit) => alters(event, hit))) throttled(retrySearch);
+    const existing = results.peek();
+    if (!existing?.hits.some((hit) => removes(event, hit) || alters(event, hit))) return;
+    results.value = { ...existing, hits: existing.hits.filter((hit) => !removes(event, hit)) };
+    if (existing.hits.some((hit) => alters(event, hit))) throttled(retrySearch);
   }
 
   private page(cursor: string) {
@@ -129,9 +129,9 @@ class Search {
       .finally(() => {
         took = performance.now() - began;
       })
-      .catch(async (no: KithError) => {
-        if (no.code === 'exhausted') await new Promise<void>((resolve) => throttled(resolve));
-        if (no.code !== 'exhausted' || current !== this) throw no;
+      .catch(async (error: KithError) => {
+        if (error.code === 'exhausted') await new Promise<void>((resolve) => throttled(resolve));
+        if (error.code !== 'exhausted' || current !== this) throw error;
         return this.patiently(ask);
       });
   }
@@ -139,12 +139,12 @@ class Search {
   private async show(ask: () => Promise<Results>, adds = false) {
     busy.value = true;
     const got = await this.patiently(ask).catch(
-      (no: KithError): Results => ({
+      (error: KithError): Results => ({
         hits: [],
         people: [],
         conversations: [],
         ...(adds && results.peek()),
-        refused: no.message,
+        refused: error.message,
       }),
     );
     if (current !== this) return;
@@ -162,8 +162,8 @@ async function namesFor(words = ''): Promise<Pick<Results, 'people' | 'conversat
     words && pages < enough.pages && people.length + conversations.length < enough.names;
     pages++
   ) {
-    const page = await call('Search.Names', { words, cursor }).catch((no: KithError) => {
-      if (no.code !== 'exhausted') throw no;
+    const page = await call('Search.Names', { words, cursor }).catch((error: KithError) => {
+      if (error.code !== 'exhausted') throw error;
       return call('Search.Names', { words: `${words} ${words}`, cursor }); // A two-word query skips the rate-limited username lookup.
     });
     replacePeople(page.people);

@@ -20,7 +20,7 @@ export const ServiceDetails = ({ dialog }: { dialog: Dialog }) => (
   <>
     <aside class="preview-pane">
       <div class="card">
-        <GroupHeader dialog={dialog} says={strings.about} />
+        <GroupHeader dialog={dialog} description={strings.about} />
       </div>
     </aside>
     <div class="sheet">

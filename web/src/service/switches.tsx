@@ -8,22 +8,22 @@ import { strings } from './strings.ts';
 
 const surveys = userResource<boolean | undefined>({
   key: 'surveys',
-  first: undefined,
-  after: (on, { method, request }) => (method === 'ServiceMessages.SetSettings' ? !request.surveys_off : on),
+  initial: undefined,
+  apply: (on, { method, request }) => (method === 'ServiceMessages.SetSettings' ? !request.surveys_off : on),
   events: ['ServiceSettingsChanged'],
-  ask: async (call) => !(await call('ServiceMessages.GetSettings', {})).surveys_off,
+  fetcher: async (call) => !(await call('ServiceMessages.GetSettings', {})).surveys_off,
 });
 
 const setSurveys = (on: boolean) =>
-  void surveys.does('ServiceMessages.SetSettings', { surveys_off: !on }).catch(() => {}); // The outbox reports the error.
+  void surveys.mutate('ServiceMessages.SetSettings', { surveys_off: !on }).catch(() => {}); // The outbox reports the error.
 
 export function ServiceSwitches() {
   const marketing = consentSetting('marketing');
-  const { name, says } = legal.purposes.marketing!;
+  const { name, description } = legal.purposes.marketing!;
   return (
     <>
       <Switch name={strings.surveys} hint={strings.surveysHint} on={surveys.value} set={setSurveys} />
-      {marketing.on !== undefined && <Switch name={name} hint={says} {...marketing} />}
+      {marketing.on !== undefined && <Switch name={name} hint={description} {...marketing} />}
       <li>
         <RowLabel name={strings.securityNotices} hint={strings.securityHint} />
       </li>

@@ -25,7 +25,7 @@ export function Notifications() {
           <Rows>
             <Switch
               name={strings.pause}
-              hint={strings.pauseSays}
+              hint={strings.pauseDescription}
               on={Boolean(settings.off)}
               set={(off) => changePushSettings({ off })}
             />
@@ -62,7 +62,7 @@ function BrowserSwitches() {
   const on = notificationsOn.value;
   const obstacle = !notificationsSupported ? strings.unsupported : permission.value === 'denied' ? strings.denied : '';
   const lacksPush = on && !pushEnabled.value && !subscribing.value;
-  const trouble = obstacle || (lacksPush ? `${strings.onlyWhileOpen} ${pushFailure.value}` : '');
+  const problem = obstacle || (lacksPush ? `${strings.onlyWhileOpen} ${pushFailure.value}` : '');
   const possible = !obstacle && push.value;
   const asking = useSignal(false); // Keeps the switch on while the browser shows its prompt.
   const turn = async (to: boolean) => {
@@ -75,17 +75,17 @@ function BrowserSwitches() {
   };
   return (
     <Rows>
-      <Switch name={strings.sound} hint={strings.soundSays} on={soundEnabled.value} set={setSound} />
+      <Switch name={strings.sound} hint={strings.soundDescription} on={soundEnabled.value} set={setSound} />
       <Switch
         name={strings.here}
-        hint={pushOffered.value ? strings.hereSays : undefined}
+        hint={pushOffered.value ? strings.hereDescription : undefined}
         on={on || asking.value || (possible ? false : undefined)}
         set={(to) => void turn(to)}
       />
-      {trouble && (
+      {problem && (
         <li class="push-warning small">
           <Icon name="warn" small />
-          <p role="status">{trouble}</p>
+          <p role="status">{problem}</p>
         </li>
       )}
     </Rows>
@@ -105,7 +105,7 @@ function Types({ settings: { muted_types: muted = [], mute_mentions } }: { setti
         ))}
         <Switch
           name={strings.mentions}
-          hint={strings.mentionsSays}
+          hint={strings.mentionsDescription}
           on={!mute_mentions}
           set={(on) => changePushSettings({ mute_mentions: !on })}
         />
@@ -158,7 +158,7 @@ function QuietHours({
     <>
       <Switch
         name={strings.quiet}
-        hint={strings.quietSays(zone)}
+        hint={strings.quietDescription(zone)}
         on={on}
         set={(to) => changePushSettings(to ? night : { quiet_from: 0, quiet_until: 0 })}
       />

@@ -50,9 +50,9 @@ export function Privacy() {
         ))}
         <Switch
           name={strings.readReceipts}
-          hint={strings.readReceiptsSays}
+          hint={strings.readReceiptsDescription}
           on={sharesReadReceipts.value}
-          set={(on) => void sharesReadReceipts.does('Receipts.SetSharing', { on }).catch(() => {})}
+          set={(on) => void sharesReadReceipts.mutate('Receipts.SetSharing', { on }).catch(() => {})}
         />
       </Rows>
       <h2>{strings.whoCanReach}</h2>

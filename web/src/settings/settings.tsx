@@ -31,22 +31,22 @@ interface Page {
 }
 
 const privacy = () => import('./privacy.tsx');
-const Privacy = () => <Lazy load={privacy} what="Privacy" />;
+const Privacy = () => <Lazy load={privacy} name="Privacy" />;
 const terms = () => import('../legal/terms.tsx');
-const Terms = () => <Lazy load={terms} what="Terms" />;
-const Account = () => <Lazy load={() => import('../legal/account.tsx')} what="AccountSettings" />;
-const Premium = () => <Lazy load={() => import('../premium/settings.tsx')} what="PremiumSettings" />;
-const Security = () => <Lazy load={() => import('../accounts/security.tsx')} what="Security" />;
-const Encryption = () => <Lazy load={() => import('../encryption/settings.tsx')} what="EncryptionSettings" />;
-const ProfilePreview = () => <Lazy load={privacy} what="ProfilePreview" />;
+const Terms = () => <Lazy load={terms} name="Terms" />;
+const Account = () => <Lazy load={() => import('../legal/account.tsx')} name="AccountSettings" />;
+const Premium = () => <Lazy load={() => import('../premium/settings.tsx')} name="PremiumSettings" />;
+const Security = () => <Lazy load={() => import('../accounts/security.tsx')} name="Security" />;
+const Encryption = () => <Lazy load={() => import('../encryption/settings.tsx')} name="EncryptionSettings" />;
+const ProfilePreview = () => <Lazy load={privacy} name="ProfilePreview" />;
 const notifications = () => import('./notifications.tsx');
-const Notifications = () => <Lazy load={notifications} what="Notifications" />;
-const NotificationPreview = () => <Lazy load={notifications} what="NotificationPreview" quiet />;
-const InviteFriends = () => <Lazy load={() => import('../people/invite-friends.tsx')} what="InviteFriends" />;
-const AccountStatus = () => <Lazy load={() => import('../help/account-status.tsx')} what="AccountStatus" />;
-const MyBots = () => <Lazy load={() => import('../bots/settings.tsx')} what="MyBots" />;
-const Help = () => <Lazy load={() => import('../help/help.tsx')} what="Help" />;
-const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} what="AssistantSettings" />;
+const Notifications = () => <Lazy load={notifications} name="Notifications" />;
+const NotificationPreview = () => <Lazy load={notifications} name="NotificationPreview" quiet />;
+const InviteFriends = () => <Lazy load={() => import('../people/invite-friends.tsx')} name="InviteFriends" />;
+const AccountStatus = () => <Lazy load={() => import('../help/account-status.tsx')} name="AccountStatus" />;
+const MyBots = () => <Lazy load={() => import('../bots/settings.tsx')} name="MyBots" />;
+const Help = () => <Lazy load={() => import('../help/help.tsx')} name="Help" />;
+const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} name="AssistantSettings" />;
 
 /** Settings pages in menu order. The profile has its own row above the menu. */
 const pages: Record<keyof typeof t.settingsPages, Page> = {

@@ -20,7 +20,7 @@ export async function estimateStorage() {
 const forgetAll = () =>
   confirm(
     t.forgetHere,
-    withUnsentWarning(savedPlaces.get() ? `${t.forgetHereSays} ${t.placesStay}` : t.forgetHereSays),
+    withUnsentWarning(savedPlaces.get() ? `${t.forgetHereDescription} ${t.placesStay}` : t.forgetHereDescription),
     t.forget,
     async () => {
       disconnect();
@@ -31,7 +31,7 @@ const forgetAll = () =>
 
 export const StorageSettings = () => (
   <>
-    <p class="soft">{t.keptSays}</p>
+    <p class="soft">{t.keptDescription}</p>
     <Rows>
       <li>
         <span class="grow">
@@ -48,6 +48,6 @@ export const StorageSettings = () => (
         </button>
       </li>
     </Rows>
-    <Lazy load={() => import('../files/usage.tsx')} what="FileUsage" />
+    <Lazy load={() => import('../files/usage.tsx')} name="FileUsage" />
   </>
 );

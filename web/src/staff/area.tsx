@@ -111,7 +111,7 @@ export function StaffArea({ page, tribe }: { page: string; tribe?: number }) {
 function TribeTitle({ tribe }: { tribe: number }) {
   const unread = activity.value.some((n) => n.unread && n.conversation_id === tribe && n.why === 'REPORTED');
   useEffect(() => {
-    if (unread) activity.does('Notices.MarkSeen', { conversation_id: tribe }).catch(() => {});
+    if (unread) activity.mutate('Notices.MarkSeen', { conversation_id: tribe }).catch(() => {});
   }, [unread]);
   return (
     <>

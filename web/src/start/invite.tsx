@@ -35,8 +35,8 @@ export function InviteScreen({ link }: { link: string }) {
   }, [user_id]);
   return (
     <section class="main-pane empty">
-      {invalid.value && <Notice title={strings.invalidLink} says={strings.invalidLinkSays} />}
-      {user_id === me.value && <Notice title={strings.ownLink} says={strings.shareLinkHint} />}
+      {invalid.value && <Notice title={strings.invalidLink} description={strings.invalidLinkDescription} />}
+      {user_id === me.value && <Notice title={strings.ownLink} description={strings.shareLinkHint} />}
       {opens_chat && user_id !== me.value && <Invitation link={link} inviter={user_id!} />}
     </section>
   );
@@ -88,11 +88,11 @@ function Invitation({ link, inviter }: { link: string; inviter: string }) {
   );
 }
 
-const Notice = ({ title, says }: { title: string; says: string }) => (
+const Notice = ({ title, description }: { title: string; description: string }) => (
   <div class="empty-state grow pad">
     <Icon name="link" />
     <h1>{title}</h1>
-    <p class="small soft">{says}</p>
+    <p class="small soft">{description}</p>
     <a class="button" href="#/">
       {t.backToChats}
     </a>

@@ -18,7 +18,7 @@ export const ShareLinkRow = () => (
 
 /** resetLink revokes the link. The sheet then creates a new one. */
 const resetLink = () =>
-  confirm(strings.resetLinkTitle, strings.resetLinkSays, strings.resetLink, () => {
+  confirm(strings.resetLinkTitle, strings.resetLinkDescription, strings.resetLink, () => {
     enqueue('PersonalLinks.Revoke', {}).then(
       () => openSheet(ShareLink),
       () => {}, // The outbox reports the error.

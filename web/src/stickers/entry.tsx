@@ -13,7 +13,7 @@ export const stickerOf = ({ sticker }: Content = {}) => (isHosted(sticker?.media
 /** StickerFrame reserves space for a message's sticker. `place` is unset until the message is sent. */
 export const StickerFrame = (props: { sticker: Sticker; place?: FilePlace }) => (
   <div class="sticker-frame">
-    <Lazy load={() => import('./image.tsx')} what="StickerMessage" props={props} quiet />
+    <Lazy load={() => import('./image.tsx')} name="StickerMessage" props={props} quiet />
   </div>
 );
 

@@ -58,7 +58,7 @@ function Picker({ choose, builtinOnly }: { choose: Choose; builtinOnly: boolean 
           <section aria-label={t.usedLast}>
             <header>
               <b class="grow truncate">{t.usedLast}</b>
-              <button type="button" onClick={() => void library.does('Stickers.ClearRecent', {})}>
+              <button type="button" onClick={() => void library.mutate('Stickers.ClearRecent', {})}>
                 {strings.clear}
               </button>
             </header>

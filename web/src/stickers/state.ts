@@ -13,10 +13,10 @@ import { strings } from './strings.ts';
 
 export const library = userResource<ListStickersResponse>({
   key: 'stickers',
-  first: {},
+  initial: {},
   events: ['StickersChanged'],
-  ask: (call) => call('Stickers.List', {}),
-  after: (list, { method }) => (method === 'Stickers.ClearRecent' ? { ...list, recent: [] } : list),
+  fetcher: (call) => call('Stickers.List', {}),
+  apply: (list, { method }) => (method === 'Stickers.ClearRecent' ? { ...list, recent: [] } : list),
 });
 
 export const isBuiltin = (pack: StickerPack) => pack.pack_id === 'builtin';

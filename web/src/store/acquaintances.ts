@@ -17,7 +17,7 @@ const offered = 300;
 
 /** IDs of shared groups, keyed by user ID. */
 const groups = signal<ReadonlyMap<string, readonly number[]>>(new Map());
-const asked = new Set<number>();
+const requested = new Set<number>();
 
 /** loadAcquaintances fetches the members of recently active groups. */
 export async function loadAcquaintances() {
@@ -37,11 +37,11 @@ export async function sharedGroup(user: string): Promise<number | undefined> {
 }
 
 async function meetIn({ conversation_id = 0 }: Dialog) {
-  if (asked.has(conversation_id)) return;
+  if (requested.has(conversation_id)) return;
   const members = await fetchAllPages((cursor) =>
     call('Groups.Members', { conversation_id, cursor, limit: page }).then((r) => ({ ...r, items: r.members ?? [] })),
   );
-  asked.add(conversation_id);
+  requested.add(conversation_id);
   const next = new Map(groups.value);
   for (const { user_id = '' } of members) next.set(user_id, [...new Set(next.get(user_id)).add(conversation_id)]);
   groups.value = next;

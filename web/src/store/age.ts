@@ -6,10 +6,10 @@ import { userResource } from './resource.ts';
 /** The current user's age group and the server's age requirements. */
 export const age = userResource<GetAgeResponse>({
   key: 'age',
-  first: {},
+  initial: {},
   events: ['AgeChanged'],
-  ask: (call) => call('Ages.Get', {}),
-  after: (there) => there,
+  fetcher: (call) => call('Ages.Get', {}),
+  apply: (existing) => existing,
 });
 
 export const isMinor = () => ['UNDER_14', 'FROM_14_TO_15', 'FROM_16_TO_17'].includes(age.value.band ?? '');

@@ -10,10 +10,10 @@ export const improvementPurpose = 'improve_assistants';
 /** The Assistants.List response, or undefined while loading. */
 export const catalog = userResource<ListAssistantsResponse | undefined>({
   key: 'assistants',
-  first: undefined,
+  initial: undefined,
   events: ['ConsentGiven', 'ConsentWithdrawn', 'AnswerEnded', 'AgeChanged'],
-  ask: (call) => call('Assistants.List', {}),
-  after: (there) => there,
+  fetcher: (call) => call('Assistants.List', {}),
+  apply: (existing) => existing,
 });
 
 export const assistants = (): readonly AssistantItem[] => catalog.value?.assistants ?? [];

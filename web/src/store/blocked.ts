@@ -13,10 +13,10 @@ export function applyAction(blocked: readonly BlockedPerson[], { method, request
 
 export const blocked = userResource<readonly BlockedPerson[]>({
   key: 'blocked',
-  first: [],
-  after: applyAction,
+  initial: [],
+  apply: applyAction,
   events: ['PersonBlocked', 'PersonUnblocked'],
-  ask: async (call) =>
+  fetcher: async (call) =>
     [
       ...(await fetchAllPages(async (cursor) => {
         const { people: items = [], cursor: next } = await call('Privacy.Blocked', { cursor });

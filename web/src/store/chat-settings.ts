@@ -9,11 +9,16 @@ import { formatDuration, formatFutureTime, t } from '../i18n/index.ts';
 type Settings = NonNullable<Dialog['settings']>;
 
 /** updateSetting updates a chat setting optimistically, and rolls it back if the server rejects the change. */
-export function updateSetting<K extends keyof Settings>(d: Dialog, key: K, value: Settings[K], told: Promise<unknown>) {
+export function updateSetting<K extends keyof Settings>(
+  d: Dialog,
+  key: K,
+  value: Settings[K],
+  request: Promise<unknown>,
+) {
   const show = (now?: Settings[K]) =>
     updateDialog(d.conversation_id!, (old) => ({ ...old, settings: { ...old.settings, [key]: now } }));
   show(value);
-  told.catch(() => show(d.settings?.[key]));
+  request.catch(() => show(d.settings?.[key]));
 }
 
 /** forever is January 1, 3000, in Unix ms. It mutes a chat indefinitely. */

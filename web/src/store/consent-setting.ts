@@ -14,7 +14,7 @@ export function consentSetting(purpose: 'listed_page' | 'recommendations' | 'bro
   const known = consents.value.find((c) => c.purpose === purpose);
   const set = (on: boolean) =>
     void (
-      on ? consents.does('Consents.Give', { purpose, version }) : consents.does('Consents.Withdraw', { purpose })
+      on ? consents.mutate('Consents.Give', { purpose, version }) : consents.mutate('Consents.Withdraw', { purpose })
     ).catch(() => {}); // The outbox shows the error in a toast.
   return { on: known && Boolean(known.given), set };
 }

@@ -8,10 +8,10 @@ import { userResource } from './resource.ts';
 
 export const ownCredentials = userResource<ListCredentialsResponse>({
   key: 'credentials',
-  first: {},
+  initial: {},
   events: ['CredentialsChanged', 'SignedIn', 'DeviceSignedOut'],
-  ask: (call) => call('Credentials.List', {}),
-  after: (there) => there,
+  fetcher: (call) => call('Credentials.List', {}),
+  apply: (existing) => existing,
 });
 
 /**
@@ -30,7 +30,7 @@ export const reclaimedRoute = '#/taken-back';
 export const parseLinkTicket = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exec(address)?.[1];
 
 effect(() => {
-  const asked =
+  const requested =
     route.value &&
     (location.hash.startsWith(signUpRoute) ||
       location.hash === reclaimedRoute ||
@@ -42,7 +42,7 @@ effect(() => {
       ownCredentials.value.new_number ||
       ownCredentials.value.former ||
       ownCredentials.value.reclaim ||
-      asked) &&
+      requested) &&
     connected.value
   )
     void import('../accounts/prompts.ts').then((m) => m.showAccountPrompts());

@@ -21,8 +21,8 @@ const here = () =>
  * that user.
  */
 export async function openDirect(user: string, via = here()) {
-  const there = directWith(user);
-  if (there) return navigate(toChat(there.conversation_id!));
+  const existing = directWith(user);
+  if (existing) return navigate(toChat(existing.conversation_id!));
   await openSoon(call('Directs.Open', { user_id: user, conversation_id: via }));
 }
 

@@ -17,13 +17,13 @@ export const openOwnPage = () => openSoon(call('Pages.Open', {}));
 /** The follow requests awaiting the user's approval. */
 export const followRequests = userResource<readonly PendingFollower[]>({
   key: 'wanting to follow',
-  first: [],
+  initial: [],
   events: ['FollowersChanged'],
-  after: (there, { method, request }) =>
+  apply: (existing, { method, request }) =>
     method === 'Pages.Accept' || method === 'Pages.Decline'
-      ? there.filter((p) => p.user_id !== request.user_id)
-      : there,
-  ask: (call) =>
+      ? existing.filter((p) => p.user_id !== request.user_id)
+      : existing,
+  fetcher: (call) =>
     fetchAllPages(async (cursor) => {
       const { people: items = [], cursor: next } = await call('Pages.Requests', { cursor });
       return { items, cursor: next };

@@ -19,10 +19,10 @@ export function applyAction(
 /** invitations lists pending invitations, newest first. */
 export const invitations = userResource<readonly GroupInvitation[]>({
   key: 'invitations',
-  first: [],
-  after: applyAction,
+  initial: [],
+  apply: applyAction,
   events: ['InvitationReceived', 'InvitationEnded'],
-  async ask(call) {
+  async fetcher(call) {
     const all = (await call('Groups.Invitations', {})).invitations ?? [];
     const known = await Promise.all(
       all.map(async (i) => ({

@@ -42,7 +42,7 @@ const room = { width: 420, height: 380, least: 140, withWords: 260 };
 /** rowsOf[n] lists the number of items in each row of an album of n items. */
 const rowsOf = [[], [1], [2], [1, 2], [2, 2], [2, 3], [3, 3], [2, 2, 3], [2, 3, 3], [3, 3, 3], [3, 3, 4]];
 
-const within = (least: number, n: number, most: number) => Math.max(least, Math.min(n, most));
+const within = (min: number, n: number, max: number) => Math.max(min, Math.min(n, max));
 
 /** Layout is a grid of equally wide rows. Ratios are width divided by height. */
 export interface Layout {
@@ -57,12 +57,12 @@ export interface Layout {
  */
 export function layout(items: AlbumItem[], words: boolean): Layout {
   const sizes = items.map((item) => item.image ?? item.video ?? {});
-  const [least, most] = items.length > 1 ? [0.7, 1.8] : [0.55, 3];
+  const [min, max] = items.length > 1 ? [0.7, 1.8] : [0.55, 3];
   let next = 0;
   const rows = (rowsOf[items.length] ?? rowsOf.at(-1)!).map((n, _, all) => {
     const cells = sizes.slice(next, next + n).map(({ width, height }, i) => ({
       index: next + i,
-      ratio: width && height ? within(least, width / height, most) : 1.5,
+      ratio: width && height ? within(min, width / height, max) : 1.5,
     }));
     next += n;
     const leastRatio = items.length > 1 ? Math.max(1.5, 0.8 * all.length) : 0; // Keeps albums from getting too tall.

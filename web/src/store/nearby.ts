@@ -36,15 +36,16 @@ export const hiding = computed(() => outbox.value.some(ends));
 /** nearby is the user's visibility state, or undefined until it has loaded. */
 export const nearby = userResource<NearbyStateResponse | undefined>({
   key: 'nearby',
-  first: undefined,
+  initial: undefined,
   events,
-  async ask(call) {
+  async fetcher(call) {
     const since = hiding.peek() ? undefined : fresh.peek();
     const state = await call('Nearby.State', {});
     since?.add(state);
     return state;
   },
-  after: (there, action) => (ends(action) ? { offered: there?.offered, max_minutes: there?.max_minutes } : there),
+  apply: (existing, action) =>
+    ends(action) ? { offered: existing?.offered, max_minutes: existing?.max_minutes } : existing,
 });
 
 type Action = Pick<OutboxItem, 'method' | 'request'>;

@@ -10,12 +10,12 @@ interface Page<T> {
 }
 
 /**
- * usePages fetches pages with `ask` and merges them with `add`. Attach the `end` ref to an element after
+ * usePages fetches pages with `fetcher` and merges them with `add`. Attach the `end` ref to an element after
  * the list; the next page loads when that element scrolls into view.
  */
 export function usePages<T>(
-  ask: (cursor: string) => Promise<Page<T>>,
-  add: (there: readonly T[], more: readonly T[]) => readonly T[],
+  fetcher: (cursor: string) => Promise<Page<T>>,
+  add: (existing: readonly T[], more: readonly T[]) => readonly T[],
 ) {
   const items = useSignal<readonly T[] | undefined>(undefined);
   const cursor = useSignal<string | undefined>('');
@@ -23,16 +23,16 @@ export function usePages<T>(
   useEffect(() => {
     const next = cursor.value;
     if (next === undefined || !connected.value) return;
-    let asked = false;
+    let requested = false;
     const more = async () => {
-      if (asked) return;
-      asked = true;
+      if (requested) return;
+      requested = true;
       try {
-        const page = await ask(next);
+        const page = await fetcher(next);
         items.value = add(items.value ?? [], page.items);
         cursor.value = page.cursor || undefined;
       } catch {
-        asked = false;
+        requested = false;
       } // Retried on reconnect or when the end scrolls into view again.
     };
     const watch = new IntersectionObserver(([last]) => {

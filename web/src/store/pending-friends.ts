@@ -22,10 +22,10 @@ export function applyAction(pending: readonly PendingFriend[], { method, request
 
 export const pendingFriends = userResource<readonly PendingFriend[]>({
   key: 'pending friends',
-  first: [],
-  after: applyAction,
+  initial: [],
+  apply: applyAction,
   events: ['FriendChanged'],
-  ask: (call) =>
+  fetcher: (call) =>
     fetchAllPages(async (cursor) => {
       const { requests: items = [], cursor: next } = await call('Friends.Requests', { cursor });
       return { items, cursor: next };

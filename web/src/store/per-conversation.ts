@@ -7,11 +7,11 @@ import { signal, type Signal } from '@preact/signals';
 export function perConversation<T>(
   first: T,
 ): ((conversation: number) => Signal<T>) & { all(): Iterable<[number, Signal<T>]> } {
-  const there = new Map<number, Signal<T>>();
+  const existing = new Map<number, Signal<T>>();
   const of = (conversation: number) => {
-    let one = there.get(conversation);
-    if (!one) there.set(conversation, (one = signal(first)));
+    let one = existing.get(conversation);
+    if (!one) existing.set(conversation, (one = signal(first)));
     return one;
   };
-  return Object.assign(of, { all: () => there.entries() });
+  return Object.assign(of, { all: () => existing.entries() });
 }

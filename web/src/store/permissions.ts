@@ -11,8 +11,8 @@ export function may(d: Dialog, act: Permission): boolean {
   if (d.peer) return d.side !== 'CLOSED';
   if (d.info?.custom_rights)
     return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Permission>));
-  const least = d.info?.permissions?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
-  return rank[d.info?.role ?? 'MEMBER'] >= rank[least];
+  const min = d.info?.permissions?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
+  return rank[d.info?.role ?? 'MEMBER'] >= rank[min];
 }
 
 export const isAdmin = (d: Dialog) => rank[d.info?.role ?? 'MEMBER'] >= rank.ADMIN;

@@ -7,13 +7,13 @@ import { userResource } from './resource.ts';
 /** The user's notices, newest first, or undefined while loading. */
 export const personNotices = userResource<readonly PersonNotice[] | undefined>({
   key: 'person notices',
-  first: undefined,
+  initial: undefined,
   events: ['PersonNoticesChanged'],
-  after: (notices, { method, request }) =>
+  apply: (notices, { method, request }) =>
     method === 'Notices.MarkPeopleSeen'
       ? notices?.map((n) => (n.seq! <= request.through! ? { ...n, unread: false } : n))
       : notices,
-  ask: async (call) => (await call('Notices.ListPeople', {})).notices ?? [],
+  fetcher: async (call) => (await call('Notices.ListPeople', {})).notices ?? [],
 });
 
 /** The number of unread notices. It excludes requests, which are counted separately until they are answered. */

@@ -5,8 +5,8 @@ import { userResource } from './resource.ts';
 
 export const premium = userResource<GetPremiumResponse>({
   key: 'premium',
-  first: {},
-  ask: (call) => call('Premium.Get', {}),
-  after: (status) => status,
+  initial: {},
+  fetcher: (call) => call('Premium.Get', {}),
+  apply: (status) => status,
   events: ['PremiumChanged'],
 });

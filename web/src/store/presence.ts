@@ -13,7 +13,7 @@ import { formatShortTime, t } from '../i18n/index.ts';
 /** Number of recent direct chats whose peers are subscribed to automatically. */
 const latest = 30;
 /** Maximum number of subscriptions. The least recently displayed users are dropped first. */
-const most = 200;
+const max = 200;
 const followed = new Map<string, { via?: number; wrote?: boolean; leave: () => void }>();
 
 /**
@@ -43,7 +43,7 @@ export function subscribePresence(via: number | undefined, users: readonly strin
     followed.set(id, one);
   }
   for (const [id, { leave }] of followed) {
-    if (followed.size <= most) return;
+    if (followed.size <= max) return;
     leave();
     forget(id);
   }

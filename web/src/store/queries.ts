@@ -12,43 +12,43 @@ import { invalidate, onEvent, type SyncEvent } from './sync.ts';
 
 type StaleCheck = (event: SyncEvent) => unknown;
 
-/** useEvents calls `what` for every sync event while the component is mounted. */
-export function useEvents(what: (event: SyncEvent) => void) {
-  const latest = useRef(what);
-  latest.current = what;
+/** useEvents calls `listener` for every sync event while the component is mounted. */
+export function useEvents(listener: (event: SyncEvent) => void) {
+  const latest = useRef(listener);
+  latest.current = listener;
   useEffect(() => onEvent((event) => latest.current(event)), []);
 }
 
 /**
- * useNewPosts calls `what` for each event that may be a new post in a conversation matching `among`.
+ * useNewPosts calls `listener` for each event that may be a new post in a conversation matching `among`.
  * During a burst, it reports only the last few.
  */
 export const useNewPosts = (
   among: (conversation: number) => unknown,
-  what: (where: { conversation_id: number; seq: number }) => void,
+  listener: (where: { conversation_id: number; seq: number }) => void,
 ) =>
   useEvents((event) => {
     if ((event.type !== 'Stub' && event.type !== 'MessageSent') || !among(event.conversation!)) return;
     throttled(
-      () => what({ conversation_id: event.conversation!, seq: event.seq! }),
+      () => listener({ conversation_id: event.conversation!, seq: event.seq! }),
       `post ${event.conversation} ${event.seq! % 5}`,
     );
   });
 
 /** The retry delay after a transient error, in ms. */
-const askAgain = 3000;
+const retryDelay = 3000;
 
 /**
- * useQuery runs `ask` and returns a signal with the result, plus a function to refetch. The result is
+ * useQuery runs `fetcher` and returns a signal with the result, plus a function to refetch. The result is
  * undefined while loading and null after a permanent error. Requests run one at a time, so a slow response
  * never overwrites a newer one.
  *
- * Changing `ask` doesn't trigger a refetch. To query something else, remount the component with a new key.
+ * Changing `fetcher` doesn't trigger a refetch. To query something else, remount the component with a new key.
  */
-export function useQuery<T>(ask: (last: T | null | undefined) => Promise<T>, stale: StaleCheck, first?: T) {
-  const answer = useSignal<T | null | undefined>(first);
-  const now = useRef({ ask, running: Promise.resolve(), queued: false, gone: false, timer: 0 }).current;
-  now.ask = ask;
+export function useQuery<T>(fetcher: (last: T | null | undefined) => Promise<T>, stale: StaleCheck, initial?: T) {
+  const answer = useSignal<T | null | undefined>(initial);
+  const now = useRef({ fetcher, running: Promise.resolve(), queued: false, gone: false, timer: 0 }).current;
+  now.fetcher = fetcher;
   const again = (): Promise<void> => {
     if (now.queued) return now.running;
     now.queued = true;
@@ -57,54 +57,54 @@ export function useQuery<T>(ask: (last: T | null | undefined) => Promise<T>, sta
       clearTimeout(now.timer);
       if (now.gone) return;
       try {
-        answer.value = await now.ask(answer.peek());
-      } catch (no) {
-        if (!(no as KithError).retryable) answer.value = null;
-        else now.timer = self.setTimeout(again, askAgain);
+        answer.value = await now.fetcher(answer.peek());
+      } catch (error) {
+        if (!(error as KithError).retryable) answer.value = null;
+        else now.timer = self.setTimeout(again, retryDelay);
       }
     }));
   };
   useEffect(() => {
-    if (first === undefined) void again();
+    if (initial === undefined) void again();
     return () => {
       now.gone = true;
     };
   }, []);
   useEvents((event) => {
-    if ((event.type === 'Connected' && first === undefined) || stale(event)) throttled(again, now);
+    if ((event.type === 'Connected' && initial === undefined) || stale(event)) throttled(again, now);
   });
   return [answer, again] as const;
 }
 
 /** The maximum number of pages that a refetch reloads. Later pages load again as the user scrolls. */
-const renewed = 10;
+const maxRefetchedPages = 10;
 
 /**
  * usePagedQuery is useQuery for paginated lists. `list.items` holds the items of all loaded pages,
  * deduplicated by `keyOf` (seq by default). `list.page` is the latest response.
  */
 export function usePagedQuery<P extends { cursor?: string }, T extends object>(
-  ask: (cursor: string) => Promise<P>,
+  fetcher: (cursor: string) => Promise<P>,
   itemsOf: (page: P) => T[] | undefined,
   stale: StaleCheck,
   keyOf: (item: T) => unknown = (item: { seq?: number }) => item.seq,
 ) {
   const want = useRef({ anew: true, more: false }).current;
-  const [listed, askNow] = useQuery<{ page: P; pages: number; items: T[] }>(
+  const [listed, refetch] = useQuery<{ page: P; pages: number; items: T[] }>(
     async (last) => {
       const { anew, more } = want;
       Object.assign(want, { anew: false, more: false });
       let list = anew || !more ? undefined : last;
-      const wanted = (list ? list.pages : Math.min(last?.pages ?? 1, renewed)) + Number(more);
+      const wanted = (list ? list.pages : Math.min(last?.pages ?? 1, maxRefetchedPages)) + Number(more);
       while (!list || (list.page.cursor && list.pages < wanted)) {
-        const page = await ask(list?.page.cursor ?? '');
-        const there: T[] = list?.items ?? [];
+        const page = await fetcher(list?.page.cursor ?? '');
+        const existing: T[] = list?.items ?? [];
         list = {
           page,
           pages: (list?.pages ?? 0) + 1,
           items: [
-            ...there,
-            ...(itemsOf(page) ?? []).filter((item) => !there.some((old) => keyOf(old) === keyOf(item))),
+            ...existing,
+            ...(itemsOf(page) ?? []).filter((item) => !existing.some((old) => keyOf(old) === keyOf(item))),
           ],
         };
       }
@@ -118,11 +118,11 @@ export function usePagedQuery<P extends { cursor?: string }, T extends object>(
     list: listed.value,
     again() {
       want.anew = true;
-      return askNow();
+      return refetch();
     },
     more() {
       want.more = true;
-      return askNow();
+      return refetch();
     },
   };
 }

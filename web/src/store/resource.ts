@@ -14,30 +14,30 @@ export type Action = { [M in Method]: Pick<OutboxItem<M>, 'method' | 'request'> 
 
 interface ResourceOptions<T> {
   key: string; // Key in the local database.
-  first: T;
-  ask: (from: typeof call) => Promise<T>;
-  after: (there: T, action: Action) => T;
+  initial: T;
+  fetcher: (from: typeof call) => Promise<T>;
+  apply: (existing: T, action: Action) => T;
   events: readonly (keyof Events)[]; // Event types that trigger a refetch.
 }
 
 export interface UserResource<T> extends ReadonlySignal<T> {
   /** Queues a command that changes the resource. */
-  does<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>): Promise<Reply<M>>;
+  mutate<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>): Promise<Reply<M>>;
   refresh(): void;
 }
 
 /**
- * userResource returns a signal that tracks a server resource. `first` is its initial value, `ask` fetches
- * it, and `after` applies a command to it optimistically.
+ * userResource returns a signal that tracks a server resource. `initial` is its initial value, `fetcher` fetches
+ * it, and `apply` applies a command to it optimistically.
  */
-export function userResource<T>({ key: name, first, ask, after, events }: ResourceOptions<T>): UserResource<T> {
+export function userResource<T>({ key: name, initial, fetcher, apply, events }: ResourceOptions<T>): UserResource<T> {
   const key = `mine:${name}`;
-  const known = signal(first);
-  let [asked, answered] = [0, 0]; // Counters for ignoring out-of-order replies.
+  const known = signal(initial);
+  let [requested, answered] = [0, 0]; // Counters for ignoring out-of-order replies.
   const refresh = () => {
-    const turn = ++asked;
+    const turn = ++requested;
     if (connected.value)
-      ask(call).then(
+      fetcher(call).then(
         (now) => {
           if (turn > answered) [answered, known.value] = [turn, now];
         },
@@ -52,12 +52,12 @@ export function userResource<T>({ key: name, first, ask, after, events }: Resour
     if (event.type === 'Connected' || (events as readonly string[]).includes(event.type)) throttled(refresh);
   });
   refresh();
-  const now = computed(() => outbox.value.reduce((there, action) => after(there, action as Action), known.value));
+  const now = computed(() => outbox.value.reduce((existing, action) => apply(existing, action as Action), known.value));
   return Object.assign(now, {
     refresh,
-    async does<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>) {
+    async mutate<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>) {
       const reply = await enqueue(method, request);
-      known.value = after(known.value, { method, request } as Action); // Keep the change now that it has left the outbox.
+      known.value = apply(known.value, { method, request } as Action); // Keep the change now that it has left the outbox.
       return reply;
     },
   });
@@ -65,11 +65,11 @@ export function userResource<T>({ key: name, first, ask, after, events }: Resour
 
 /** fetchAllPages fetches every page of a list. Use it only for lists whose size the server limits. */
 export async function fetchAllPages<T>(
-  ask: (cursor: string) => Promise<{ items: readonly T[]; cursor?: string }>,
+  fetcher: (cursor: string) => Promise<{ items: readonly T[]; cursor?: string }>,
 ): Promise<readonly T[]> {
   const all: T[] = [];
   for (let cursor = ''; ; ) {
-    const page = await ask(cursor);
+    const page = await fetcher(cursor);
     all.push(...page.items);
     if (!page.cursor) return all;
     cursor = page.cursor;

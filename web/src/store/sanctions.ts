@@ -7,10 +7,10 @@ import { userResource } from './resource.ts';
 /** ownSanctions is the first page of the user's sanctions, which starts with the active ones. */
 export const ownSanctions = userResource<readonly Sanction[]>({
   key: 'sanctions',
-  first: [],
+  initial: [],
   events: ['SanctionImposed', 'SanctionLifted', 'AccountLimitChanged'],
-  ask: async (call) => (await call('Sanctions.List', {})).sanctions ?? [],
-  after: (there) => there,
+  fetcher: async (call) => (await call('Sanctions.List', {})).sanctions ?? [],
+  apply: (existing) => existing,
 });
 
 /** isLimited is true while the user has an active LIMITED sanction. */

@@ -86,19 +86,19 @@ test('a flood in a chat that is not open fills neither the memory nor the line o
   for (let seq = 1; seq <= 1000; seq++) event('c:3', said(seq).events[0] as never);
   expect(seqs(3).length).toBeLessThan(300);
 
-  let [asked, before] = [0, -1];
+  let [requests, before] = [0, -1];
   Object.defineProperty(replies, 'Messages.History', {
     get: () => {
-      asked++;
+      requests++;
     },
   });
   core.throttle.backOff();
   for (let seq = 901; seq <= 1000; seq++) event('c:3', { type: 'MessageEdited', body: { seq } } as never);
   throttled(() => {
-    before = asked;
+    before = requests;
   });
   await vi.advanceTimersByTimeAsync(60_000);
-  expect([before, asked]).toEqual([1, 100]);
+  expect([before, requests]).toEqual([1, 100]);
 });
 
 test('what a recovery brings after a sync has overtaken it leaves no gap', async () => {

@@ -17,13 +17,13 @@ export const unhidden = <T extends PostRef>(all: readonly T[]) =>
 
 export const activity = userResource<readonly PostNotice[]>({
   key: 'activity',
-  first: [],
+  initial: [],
   events: ['ActivityChanged'],
-  ask: async (from) => (await from('Notices.List', {})).notices ?? [],
-  after: (there, { method, request }) =>
+  fetcher: async (from) => (await from('Notices.List', {})).notices ?? [],
+  apply: (existing, { method, request }) =>
     method === 'Notices.MarkSeen'
-      ? there.map((n) => (!request.conversation_id || samePost(n, request) ? { ...n, unread: false } : n))
-      : there,
+      ? existing.map((n) => (!request.conversation_id || samePost(n, request) ? { ...n, unread: false } : n))
+      : existing,
 });
 
 export const unreadNotices = () => unhidden(activity.value).filter((n) => n.unread).length;

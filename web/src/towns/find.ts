@@ -17,7 +17,7 @@ export interface Town extends Required<Point> {
 }
 
 /** The maximum number of search results. */
-const most = 6;
+const max = 6;
 
 /**
  * keyOf normalizes a name and puts a space before each word, so a substring search matches only at the
@@ -43,16 +43,16 @@ export const parseTowns = (list: string): Town[] =>
  */
 export function find(towns: readonly Town[], typed: string): NamedPoint[] {
   // Strip the suffix 市 ("city"), which most stored names omit.
-  const sought = keyOf(wordsOf(typed).join(' ')).replace(/(?<=\p{Script=Han}{2})市$/u, '');
-  if (!sought.trim()) return [];
+  const query = keyOf(wordsOf(typed).join(' ')).replace(/(?<=\p{Script=Han}{2})市$/u, '');
+  if (!query.trim()) return [];
   return towns
     .flatMap(({ names, keys: stored, ...town }) => {
       const keys = stored.map(foldHan);
-      const whole = keys.indexOf(sought);
-      const name = names[whole < 0 ? keys.findIndex((key) => key.includes(sought)) : whole];
+      const whole = keys.indexOf(query);
+      const name = names[whole < 0 ? keys.findIndex((key) => key.includes(query)) : whole];
       return name ? [{ town: { ...town, name }, late: Number(whole < 0) }] : [];
     })
     .sort((a, b) => a.late - b.late)
-    .slice(0, most)
+    .slice(0, max)
     .map(({ town }) => town);
 }

@@ -91,7 +91,7 @@ export function PlacePicker({ choose, first }: { choose: (place: NamedPoint) => 
       </div>
       <p class="small soft" role="status">
         {found.length || waits || !typed.value.trim()
-          ? strings.says
+          ? strings.description
           : towns.value === null
             ? t.notLoaded
             : strings.none}

@@ -17,7 +17,7 @@ import { strings } from './strings.ts';
 import { languageName } from '../i18n/language-name.ts';
 
 /** errorMessage returns an error's message. Network errors have none, so it falls back to "no connection". */
-export const errorMessage = (no: unknown) => (no as KithError).message || strings.noConnection;
+export const errorMessage = (error: unknown) => (error as KithError).message || strings.noConnection;
 
 /**
  * toggle shows or hides a translation or transcript. `what` is a key in `requested`. If `choose` is set,
@@ -41,8 +41,8 @@ export async function toggle(what: string, voice?: boolean, choose?: boolean) {
     else if (consent.given && !choose && (voice || languages.includes(targetLanguage.value))) show();
     else if (await confirmTransfer(consent))
       openSheet(() => <ConsentSheet consent={consent} who={who} languages={voice ? [] : languages} then={show} />);
-  } catch (no) {
-    lastError.value = errorMessage(no);
+  } catch (error) {
+    lastError.value = errorMessage(error);
   }
 }
 
@@ -76,8 +76,8 @@ function ConsentSheet({
       if (chosen.value) chooseLanguage(chosen.value);
       closeSheet();
       then();
-    } catch (no) {
-      wrong.value = errorMessage(no);
+    } catch (error) {
+      wrong.value = errorMessage(error);
     }
   };
   const among = languages
@@ -86,7 +86,7 @@ function ConsentSheet({
   return (
     <Sheet title={words.title}>
       <div class="form scroll consent-form">
-        <p>{words.says}</p>
+        <p>{words.description}</p>
         <div class="processor">
           <p>
             <b dir="auto">{who.name}</b>

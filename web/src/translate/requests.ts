@@ -69,8 +69,8 @@ export async function fetchResult(
         return await (to
           ? httpCall('Translations.Translate', { ...place, language: to, automatic }, requestTimeout)
           : httpCall('Translations.Transcribe', place, requestTimeout));
-      } catch (no) {
-        if ((no as KithError).code !== 'exhausted' || n === pauses) throw no;
+      } catch (error) {
+        if ((error as KithError).code !== 'exhausted' || n === pauses) throw error;
         await new Promise((resolve) => {
           setTimeout(resolve, pause);
         });

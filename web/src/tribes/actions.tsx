@@ -107,7 +107,7 @@ export function postMenu(
             most: 32,
             action: t.save,
             optional: true,
-            done: (folder) => favourites.does('Favourites.Set', { conversation_id, seq, on: true, folder }),
+            done: (folder) => favourites.mutate('Favourites.Set', { conversation_id, seq, on: true, folder }),
           }),
       },
       d && {
@@ -122,7 +122,7 @@ export function postMenu(
         icon: 'bin',
         name: t.delete,
         bad: true,
-        act: () => askDelete(strings.deletePost, strings.deletePostSays, !mine && !item.page_of, remove),
+        act: () => askDelete(strings.deletePost, strings.deletePostDescription, !mine && !item.page_of, remove),
       },
     ],
     undefined,
@@ -157,7 +157,7 @@ export function commentMenu(
       act: () =>
         askDelete(
           strings.deleteComment,
-          strings.deleteCommentSays,
+          strings.deleteCommentDescription,
           !mine && !item.page_of && rights.includes('DELETE_MESSAGES'),
           remove,
         ),
@@ -166,17 +166,22 @@ export function commentMenu(
 }
 
 /** askDelete confirms a deletion. Moderators must also enter a reason. */
-function askDelete(title: string, says: string, moderates: boolean, remove: (reason?: string) => Promise<unknown>) {
+function askDelete(
+  title: string,
+  description: string,
+  moderates: boolean,
+  remove: (reason?: string) => Promise<unknown>,
+) {
   if (moderates)
     promptText({
       title,
-      says: `${says} ${strings.authorReadsReason}`,
+      description: `${description} ${strings.authorReadsReason}`,
       field: strings.reason,
       most: 500,
       action: t.delete,
       done: remove,
     });
-  else confirm(title, says, t.delete, () => void remove().catch(withoutToast));
+  else confirm(title, description, t.delete, () => void remove().catch(withoutToast));
 }
 
 function copying({ content }: PostItem | CommentItem): MenuItem | false {
@@ -288,7 +293,7 @@ export function shareMenu(
 
 interface PromptOptions {
   title: string;
-  says?: string;
+  description?: string;
   field: string;
   first?: string;
   most: number;
@@ -301,15 +306,15 @@ interface PromptOptions {
  * promptText opens a sheet with one text field. The sheet stays open until `done` succeeds, so an error
  * doesn't lose the input.
  */
-export const promptText = ({ title, says, field, first = '', most, action, optional, done }: PromptOptions) =>
+export const promptText = ({ title, description, field, first = '', most, action, optional, done }: PromptOptions) =>
   openSheet(() => {
     const [text, busy, wrong] = [useSignal(first), useSignal(false), useSignal('')];
     const submit = (e: Event) => {
       e.preventDefault();
       if (busy.value) return;
       busy.value = true;
-      done(text.value.trim()).then(closeSheet, (no: Error) => {
-        [busy.value, wrong.value, lastError.value] = [false, no.message, ''];
+      done(text.value.trim()).then(closeSheet, (error: Error) => {
+        [busy.value, wrong.value, lastError.value] = [false, error.message, ''];
       });
     };
     const input = {
@@ -326,7 +331,7 @@ export const promptText = ({ title, says, field, first = '', most, action, optio
     return (
       <Sheet title={title}>
         <form class="form scroll" onSubmit={submit}>
-          {says && <p class="plain-text soft">{says}</p>}
+          {description && <p class="plain-text soft">{description}</p>}
           {most > 200 ? (
             <label class="field tall">
               <textarea rows={3} {...input} />

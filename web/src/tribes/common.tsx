@@ -111,18 +111,18 @@ export const AuthorAvatar = ({ id = '', size }: { id?: string; size: number }) =
 export const EmptyState = ({
   icon,
   title,
-  says,
+  description,
   children,
 }: {
   icon: IconName;
   title: string;
-  says?: string;
+  description?: string;
   children?: ComponentChildren;
 }) => (
   <div class="empty-state">
     <Icon name={icon} />
     <h2 dir="auto">{title}</h2>
-    {says && <p class="small soft">{says}</p>}
+    {description && <p class="small soft">{description}</p>}
     {children}
   </div>
 );

@@ -150,7 +150,7 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
       >
         <div class="scroll">
           {poll ? (
-            <PollFields asked={poll} change={(next) => set({ poll: next })} />
+            <PollFields draft={poll} change={(next) => set({ poll: next })} />
           ) : (
             <>
               <Text conversation={conversation_id} draft={draft} submit={submit} />
@@ -318,18 +318,18 @@ function ReaderPicker({
   ids: string[];
   set: (ids: string[]) => void;
 }) {
-  const sought = useSignal('');
-  const members = useMembers(conversation, sought.value.trim());
+  const query = useSignal('');
+  const members = useMembers(conversation, query.value.trim());
   const found =
     ids.length < mostChosen
       ? matching(
           members.filter((p) => !ids.includes(p.user_id)),
-          sought.value.trim(),
+          query.value.trim(),
         )
       : [];
   const add = (id: string) => {
     set([...ids, id]);
-    sought.value = '';
+    query.value = '';
   };
   const keys = (e: KeyboardEvent) => {
     if (e.key !== 'Enter') return;
@@ -344,9 +344,9 @@ function ReaderPicker({
           type="search"
           placeholder={t.nameOrUsername}
           aria-label={t.nameOrUsername}
-          value={sought.value}
+          value={query.value}
           onInput={(e) => {
-            sought.value = e.currentTarget.value;
+            query.value = e.currentTarget.value;
           }}
           onKeyDown={keys}
         />
@@ -441,7 +441,7 @@ export const changeReaders = (
             }}
           />
           <p class="small soft">
-            {strings.changeReadersSays} {comments ? strings.onlyFewer : ''}
+            {strings.changeReadersDescription} {comments ? strings.onlyFewer : ''}
           </p>
           <footer class="form-actions">
             <button class="button main" disabled={!isValidAudience(readers.value)}>

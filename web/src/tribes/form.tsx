@@ -111,8 +111,8 @@ function Form({ old }: { old?: GetTribeResponse }) {
       const conversation = await save(old, now, cover.value);
       closeSheet();
       if (!old) navigate(toTribe(conversation));
-    } catch (no) {
-      [busy.value, wrong.value, lastError.value] = [false, errorMessage((no as KithError).message), ''];
+    } catch (error) {
+      [busy.value, wrong.value, lastError.value] = [false, errorMessage((error as KithError).message), ''];
     }
   };
   const choose = () =>
@@ -192,7 +192,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
                   key={v}
                   group="visibility"
                   name={strings.visibilities[v]}
-                  hint={strings.visibilitySays[v]}
+                  hint={strings.visibilityDescription[v]}
                   on={now.visibility === v}
                   choose={() => set({ visibility: v, join_rule: joinRules[v][0] })}
                 />
@@ -206,7 +206,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
               {now.join_rule === 'BY_REQUEST' && <li>{field('question', strings.questionField)}</li>}
               <Switch
                 name={strings.home}
-                hint={strings.homeSays}
+                hint={strings.homeDescription}
                 on={Boolean(now.home) || locating.value}
                 set={(on) => void locate(on)}
               />
@@ -214,7 +214,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
                 <li>
                   <Lazy
                     load={() => import('../towns/picker.tsx')}
-                    what="PlacePicker"
+                    name="PlacePicker"
                     props={{ choose: (town) => void locate(true, town) }}
                     quiet
                   />

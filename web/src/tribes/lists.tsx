@@ -47,7 +47,7 @@ export function OwnList({ list }: { list: List }) {
   );
 }
 
-const Events = () => <Lazy load={() => import('../meetups/lists.tsx')} what="MyEvents" />;
+const Events = () => <Lazy load={() => import('../meetups/lists.tsx')} name="MyEvents" />;
 
 /** The number of items shown initially and added by each tap on "More". */
 const page = 20;
@@ -75,13 +75,13 @@ function Activity() {
     (s) => s.error && !dialog(s.request.conversation_id!),
   ) as OutboxItem<'Messages.Send'>[];
   if (!some.length && !stranded.length)
-    return <EmptyState icon="bell" title={strings.noActivity} says={strings.noActivitySays} />;
+    return <EmptyState icon="bell" title={strings.noActivity} description={strings.noActivityDescription} />;
   return (
     <>
       <FailedItems all={stranded} />
       {unreadNotices() > 0 && (
         <p class="actions at-end">
-          <button class="button little" onClick={() => void activity.does('Notices.MarkSeen', {}).catch(() => {})}>
+          <button class="button little" onClick={() => void activity.mutate('Notices.MarkSeen', {}).catch(() => {})}>
             <Icon name="read" small />
             {strings.markAllRead}
           </button>
@@ -120,7 +120,7 @@ function Notice({ notice }: { notice: PostNotice }) {
     );
   return (
     <li>
-      <Lazy load={() => import('../meetups/preview.tsx')} what="MeetupNotice" props={{ notice, title }} quiet />
+      <Lazy load={() => import('../meetups/preview.tsx')} name="MeetupNotice" props={{ notice, title }} quiet />
       {dot}
     </li>
   );
@@ -146,7 +146,7 @@ function TribeNotice({
         ? (['people', ['members', 'requests']] as const)
         : (['warn', []] as const);
   const seen = () => {
-    if (unread) void activity.does('Notices.MarkSeen', { conversation_id }).catch(() => {});
+    if (unread) void activity.mutate('Notices.MarkSeen', { conversation_id }).catch(() => {});
   };
   return (
     <li>
@@ -223,7 +223,8 @@ function Favourites() {
   const folders = [...new Set(all.flatMap((f) => f.folder || []))].sort();
   const folder = folders.includes(chosen.value) ? chosen.value : '';
   const [some, more] = useSome(all.filter((f) => !folder || f.folder === folder));
-  if (!some.length) return <EmptyState icon="star" title={strings.noFavourites} says={strings.noFavouritesSays} />;
+  if (!some.length)
+    return <EmptyState icon="star" title={strings.noFavourites} description={strings.noFavouritesDescription} />;
   return (
     <>
       {folders.length > 0 && (
@@ -254,7 +255,7 @@ function Favourites() {
               <span class="grow">{strings.notForYou}</span>
               <button
                 class="button little"
-                onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq }).catch(() => {})}
+                onClick={() => void favourites.mutate('Favourites.Set', { conversation_id, seq }).catch(() => {})}
               >
                 {t.remove}
               </button>
@@ -275,8 +276,8 @@ function ViewHistory() {
   const { records = [], paused } = known.value ?? {};
   const [some, more] = useSome(unhidden(records));
   const forget = (what: { conversation_id?: number; seq?: number; all?: boolean }) =>
-    void call('Browsing.Delete', what).then(again, (no: KithError) => {
-      lastError.value = no.retryable ? t.offline : no.message;
+    void call('Browsing.Delete', what).then(again, (error: KithError) => {
+      lastError.value = error.retryable ? t.offline : error.message;
     });
   const pause = (on: boolean) => {
     known.value = { ...known.value, paused: !on };
@@ -287,7 +288,7 @@ function ViewHistory() {
       <Rows>
         <Switch
           name={strings.keepRecords}
-          hint={strings.keepRecordsSays}
+          hint={strings.keepRecordsDescription}
           on={known.value ? !paused : undefined}
           set={pause}
         />
@@ -296,7 +297,7 @@ function ViewHistory() {
             <button
               class="bad"
               onClick={() =>
-                confirm(strings.forgetAllAsk, strings.forgetAllSays, t.delete, () => forget({ all: true }))
+                confirm(strings.forgetAllAsk, strings.forgetAllDescription, t.delete, () => forget({ all: true }))
               }
             >
               <Icon name="bin" />

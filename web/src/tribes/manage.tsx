@@ -48,7 +48,7 @@ export function TribeTab({ part, ...props }: Props & { part: Tab }) {
     part === 'members' &&
     activity.value.some((n) => n.unread && n.conversation_id === conversation_id && n.why === 'ASKED_TO_JOIN');
   useEffect(() => {
-    if (waits) void activity.does('Notices.MarkSeen', { conversation_id }).catch(() => {});
+    if (waits) void activity.mutate('Notices.MarkSeen', { conversation_id }).catch(() => {});
   }, [waits]);
   return <Shown {...props} />;
 }
@@ -56,7 +56,7 @@ export function TribeTab({ part, ...props }: Props & { part: Tab }) {
 const Events = ({ tribe }: Props) => (
   <Lazy
     load={() => import('../meetups/lists.tsx')}
-    what="TribeEvents"
+    name="TribeEvents"
     props={{ conversation: tribe.conversation_id, rights: tribe.rights, member: Boolean(tribe.role) }}
   />
 );
@@ -77,7 +77,7 @@ function Members({ tribe: { conversation_id } }: Props) {
   const d = dialog(conversation_id);
   return d ? (
     <div class="about">
-      <Lazy load={() => import('./members.tsx')} what="TribeMembers" props={{ dialog: d }} />
+      <Lazy load={() => import('./members.tsx')} name="TribeMembers" props={{ dialog: d }} />
     </div>
   ) : null;
 }
@@ -91,7 +91,7 @@ export const askToJoin = (
 ) =>
   promptText({
     title: strings.askToJoin,
-    says: question || strings.askToJoinSays,
+    description: question || strings.askToJoinDescription,
     field: question ? strings.yourAnswer : strings.fewWords,
     most: 500,
     action: t.send,
@@ -119,7 +119,7 @@ export function tribeMenu(at: MenuAnchor, back: HTMLElement, tribe: TribeInfo) {
 export const reportTribe = ({ conversation_id }: TribeInfo) => report({ conversation_id });
 
 const leave = ({ conversation_id }: TribeInfo) =>
-  confirm(strings.leaveAsk, strings.leaveSays, strings.leave, () => {
+  confirm(strings.leaveAsk, strings.leaveDescription, strings.leave, () => {
     navigate(toTribe());
     void enqueue('Groups.Leave', { conversation_id });
   });
@@ -129,7 +129,7 @@ function Chats({ tribe, renew }: Props) {
   const create = () =>
     promptText({
       title: strings.newChat,
-      says: strings.chatsSay,
+      description: strings.chatsSay,
       field: t.name,
       most: 100,
       action: t.create,
@@ -148,17 +148,17 @@ function Chats({ tribe, renew }: Props) {
       {
         icon: 'out',
         name: strings.detach,
-        act: () => confirm(strings.detachAsk(g.name!), strings.detachSays, strings.detach, remove(g, false)),
+        act: () => confirm(strings.detachAsk(g.name!), strings.detachDescription, strings.detach, remove(g, false)),
       },
       {
         icon: 'bin',
         name: t.dissolveGroup.name,
         bad: true,
-        act: () => confirm(t.dissolveGroup.ask, t.dissolveSays, t.dissolveGroup.name, remove(g, true)),
+        act: () => confirm(t.dissolveGroup.ask, t.dissolveDescription, t.dissolveGroup.name, remove(g, true)),
       },
     ]);
   if (!groups.length && !rights.includes('SEND'))
-    return <EmptyState icon="chats" title={t.noChats} says={strings.chatsSay} />;
+    return <EmptyState icon="chats" title={t.noChats} description={strings.chatsSay} />;
   return (
     <>
       <p class="soft">{strings.chatsSay}</p>
@@ -218,7 +218,7 @@ function Records({ tribe: { conversation_id }, only: user_id }: Pick<Props, 'tri
       const { records = [], cursor: next } = await call('Tribes.MembershipLog', { conversation_id, user_id, cursor });
       return { items: records, cursor: next };
     },
-    (there, more) => [...there, ...more],
+    (existing, more) => [...existing, ...more],
   );
   return (
     <>
@@ -261,7 +261,7 @@ function Settings({ tribe }: Props) {
               aria-haspopup="dialog"
               onClick={() => void import('./form.tsx').then((m) => m.editTribe(tribe))}
             >
-              <RowLabel name={strings.editTribe} hint={strings.editTribeSays} />
+              <RowLabel name={strings.editTribe} hint={strings.editTribeDescription} />
               <span class="value">
                 <Icon name="next" small />
               </span>
@@ -293,7 +293,7 @@ function Settings({ tribe }: Props) {
               onClick={() =>
                 confirm(
                   strings.dissolveAsk,
-                  strings.dissolveSays,
+                  strings.dissolveDescription,
                   strings.dissolve,
                   () => void enqueue('Tribes.Dissolve', { conversation_id }),
                 )

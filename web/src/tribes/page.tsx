@@ -111,7 +111,7 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
           )}
         </header>
         {d && isRequested(d) && isTranslatable(d) && (
-          <Lazy load={loadTranslationView} what="TranslationBanner" props={{ conversation }} quiet />
+          <Lazy load={loadTranslationView} name="TranslationBanner" props={{ conversation }} quiet />
         )}
         <div class="scroll">
           <div class="wall">

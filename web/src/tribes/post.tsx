@@ -125,7 +125,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
       <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
       <Translation under={conversation_id} item={item} />
       {children && meetupOf(item) && (
-        <Lazy load={() => import('../albums/list.tsx')} what="MeetupAlbums" props={{ item, rights }} quiet />
+        <Lazy load={() => import('../albums/list.tsx')} name="MeetupAlbums" props={{ item, rights }} quiet />
       )}
       <footer>
         <Like
@@ -151,7 +151,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
           aria-label={strings.favourite}
           title={strings.favourite}
           aria-pressed={kept}
-          onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq, on: !kept }).catch(() => {})}
+          onClick={() => void favourites.mutate('Favourites.Set', { conversation_id, seq, on: !kept }).catch(() => {})}
         >
           <Icon name="star" />
         </button>
@@ -263,19 +263,19 @@ export function Body({
   if (!inside && meetupOf({ content }))
     return (
       <div class="meetup-slot">
-        <Lazy load={meetup} what="Meetup" props={{ conversation, seq, whole, plain: text.text! }} />
+        <Lazy load={meetup} name="Meetup" props={{ conversation, seq, whole, plain: text.text! }} />
       </div>
     );
   if (isAlbum(content))
     return (
       <div class="album-slot">
-        <Lazy load={() => import('../albums/album.tsx')} what="AlbumPost" props={{ item, whole }} />
+        <Lazy load={() => import('../albums/album.tsx')} name="AlbumPost" props={{ item, whole }} />
       </div>
     );
   if (stickerOf(content))
     return <StickerFrame sticker={content.sticker!} place={{ conversation_id: conversation, seq }} />;
   if (content.shared_post)
-    return <Lazy load={() => import('./shared-post.tsx')} what="SharedPost" props={content.shared_post} quiet />;
+    return <Lazy load={() => import('./shared-post.tsx')} name="SharedPost" props={content.shared_post} quiet />;
   if (!images.length && refOf(content))
     return (
       <div class="bubble with-file">
@@ -297,7 +297,7 @@ export function Body({
         <div class={`gallery n${images.length}`} style={{ '--ratio': ratio }}>
           <Lazy
             load={gallery}
-            what="Gallery"
+            name="Gallery"
             props={{ content, conversation, ...(sending ? { sending } : { message }) }}
             quiet
           />

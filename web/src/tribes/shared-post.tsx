@@ -23,7 +23,7 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
         <Icon name="lock" />
         <span class="grow">
           <b>{strings.notForYou}</b>
-          <span class="small">{strings.notForYouSays}</span>
+          <span class="small">{strings.notForYouDescription}</span>
         </span>
       </p>
     ) : null;
@@ -31,7 +31,7 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
     return (
       <Lazy
         load={() => import('../meetups/preview.tsx')}
-        what="SharedMeetup"
+        name="SharedMeetup"
         props={{ conversation: conversation_id, seq, plain: previewText(item) }}
         quiet
       />

@@ -8,10 +8,10 @@ import { samePost } from '../store/tribe-activity.ts';
 /** cards lists the user's tribes with their cover images, which dialogs don't include. */
 export const cards = userResource<readonly TribeCard[]>({
   key: 'tribes',
-  first: [],
-  after: (there) => there,
+  initial: [],
+  apply: (existing) => existing,
   events: ['DialogJoined', 'DialogLeft', 'TribeChanged', 'TribeDissolving', 'TribeRestored'],
-  ask: (from) =>
+  fetcher: (from) =>
     fetchAllPages((cursor) => from('Tribes.List', { cursor }).then((r) => ({ ...r, items: r.tribes ?? [] }))),
 });
 
@@ -19,13 +19,13 @@ export const keyOf = (p: Favourite) => `${p.conversation_id} ${p.seq}`;
 
 export const favourites = userResource<readonly Favourite[]>({
   key: 'favourites',
-  first: [],
+  initial: [],
   events: ['FavouritesChanged'],
-  ask: async (from) => (await from('Favourites.List', {})).favourites ?? [],
-  after: (there, { method, request }) =>
+  fetcher: async (from) => (await from('Favourites.List', {})).favourites ?? [],
+  apply: (existing, { method, request }) =>
     method === 'Favourites.Set'
-      ? [...(request.on ? [request] : []), ...there.filter((f) => !samePost(f, request))]
-      : there,
+      ? [...(request.on ? [request] : []), ...existing.filter((f) => !samePost(f, request))]
+      : existing,
 });
 
 /** recordVisit adds a tribe or post to the user's viewing history. Offline visits are not recorded. */

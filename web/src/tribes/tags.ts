@@ -5,7 +5,7 @@ import type { RichText } from '../components/text/entities.ts';
 import { flatten, spansOf, type Span } from '../components/text/spans.ts';
 
 /** The server's limit on hashtags per post. Any extra hashtags are sent as plain text. */
-const most = 10;
+const max = 10;
 
 /**
  * A hashtag must contain a letter. It can't start in the middle of a word, except in scripts written
@@ -24,7 +24,7 @@ export function withHashtags({ text, marks = [] }: RichText): Text {
   const spans = flatten(spansOf({ text, entities: others }));
   const tags = [...text.matchAll(hashtag)]
     .filter(({ 0: tag, index }) => !spans.some((s) => excludes(s, index, index + tag.length)))
-    .slice(0, most)
+    .slice(0, max)
     .map(({ 0: tag, index }): TextEntity => ({ type: 'hashtag', offset: index, length: tag.length }));
   const entities = [...others, ...tags].sort((a, b) => (a.offset ?? 0) - (b.offset ?? 0));
   return { text, ...(entities.length > 0 && { entities }) };

@@ -92,7 +92,7 @@ export function OpenPost({
   const begun = useSignal<CommentDraft>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
   const denial = useSignal<string | undefined>(undefined); // Why the user can't comment, or '' if they can.
   const unread = activity.value.find((n) => n.unread && samePost(n, { conversation_id, seq }));
-  const [opened, sought] = [useRef(serverNow()).current, soughtNow()];
+  const [opened, query] = [useRef(serverNow()).current, soughtNow()];
   useLayoutEffect(() => {
     const was = document.activeElement as HTMLElement;
     back.current!.focus();
@@ -114,7 +114,7 @@ export function OpenPost({
     const bare = toTribe(conversation_id, seq);
     if (unread && unread.at! < opened && location.hash === bare && (unread.date || unread.comment))
       location.replace(unread.date ? toTribe(conversation_id, seq, unread.date) : toComment(bare, unread.comment));
-    if (unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
+    if (unread) void activity.mutate('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
   }, [Boolean(unread)]);
   useEvents((event) => {
     if (event.type === 'AccessChanged' && event.conversation === thread) throttled(renew, thread);
@@ -138,8 +138,8 @@ export function OpenPost({
               <Post item={item} renew={renew} rights={rights}>
                 {thread ? (
                   <Comments
-                    key={`${order.value} ${sought}`}
-                    sought={order.value === 'OLDEST' ? sought : undefined}
+                    key={`${order.value} ${query}`}
+                    sought={order.value === 'OLDEST' ? query : undefined}
                     item={item}
                     thread={thread}
                     rights={rights}
@@ -153,7 +153,9 @@ export function OpenPost({
                 )}
               </Post>
             )}
-            {item === null && <EmptyState icon="lock" title={strings.notForYou} says={strings.notForYouSays} />}
+            {item === null && (
+              <EmptyState icon="lock" title={strings.notForYou} description={strings.notForYouDescription} />
+            )}
             {item === null && thread ? <FailedItems all={pending('Messages.Send', thread)} /> : null}
             {item === null && begun.value.text && !begun.value.edits && (
               <article class="card post-card" aria-label={t.wasNotSent}>
@@ -167,7 +169,7 @@ export function OpenPost({
               </article>
             )}
             {item === undefined && !connected.value && (
-              <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />
+              <EmptyState icon="clock" title={t.offline} description={strings.needsConnection} />
             )}
           </div>
         </div>
@@ -201,18 +203,18 @@ const soughtNow = () => (route.value && Number(/\/comment\/(\d{1,15})$/.exec(loc
  * comment nor its parent is on the first page, the list starts there and `skips` is true. Calling `all`
  * makes the list start from the beginning again.
  */
-function useBeginning(sought?: number) {
-  const found = useSignal<{ branch?: number; skips?: boolean } | undefined>(sought ? undefined : {});
+function useBeginning(query?: number) {
+  const found = useSignal<{ branch?: number; skips?: boolean } | undefined>(query ? undefined : {});
   async function ask(request: ListCommentsRequest): Promise<ListCommentsResponse> {
     if (found.value)
-      return call('Comments.List', { ...request, from: found.value.skips && !request.cursor ? sought : undefined });
-    const [first, there] = await Promise.all([
+      return call('Comments.List', { ...request, from: found.value.skips && !request.cursor ? query : undefined });
+    const [first, existing] = await Promise.all([
       call('Comments.List', request),
-      call('Comments.List', { ...request, from: sought }),
+      call('Comments.List', { ...request, from: query }),
     ]);
-    const branch = there.comments?.[0]?.seq;
+    const branch = existing.comments?.[0]?.seq;
     found.value = { branch, skips: Boolean(branch) && !first.comments?.some((c) => c.seq === branch) };
-    return found.value.skips ? there : first;
+    return found.value.skips ? existing : first;
   }
   return {
     ...found.value,

@@ -63,7 +63,7 @@ export function Translation(what: TranslationTarget) {
     <div class="text">
       <Lazy
         load={loadTranslationView}
-        what="MessageTranslation"
+        name="MessageTranslation"
         props={{
           conversation,
           seq,

@@ -114,9 +114,9 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
                       <h2>{strings.parts[at]}</h2>
                     </header>
                     {at === 'albums' ? (
-                      <Lazy load={albums} what="Albums" props={{ conversation, rights: tribe.rights }} />
+                      <Lazy load={albums} name="Albums" props={{ conversation, rights: tribe.rights }} />
                     ) : (
-                      <Lazy key={at} load={manage} what="TribeTab" props={{ tribe, part: at, renew }} />
+                      <Lazy key={at} load={manage} name="TribeTab" props={{ tribe, part: at, renew }} />
                     )}
                   </>
                 ) : (
@@ -136,7 +136,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
                     )}
                     {planned.coming[0] && !hashtag && (
                       <div class="unless-aside">
-                        <Lazy load={events} what="UpNext" props={{ item: planned.coming[0] }} quiet />
+                        <Lazy load={events} name="UpNext" props={{ item: planned.coming[0] }} quiet />
                       </div>
                     )}
                     <Wall
@@ -151,8 +151,8 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
               </div>
               {!at && (
                 <div class="aside">
-                  {planned.coming[0] && <Lazy load={events} what="MeetupSidebar" props={planned} quiet />}
-                  <Lazy load={albums} what="LatestImages" props={{ conversation }} quiet />
+                  {planned.coming[0] && <Lazy load={events} name="MeetupSidebar" props={planned} quiet />}
+                  <Lazy load={albums} name="LatestImages" props={{ conversation }} quiet />
                   <TribeIntro tribe={tribe} />
                   {tribe.rules && (
                     <div>
@@ -194,7 +194,7 @@ function TribeUnavailable({ conversation, seq, refused }: { conversation: number
           <EmptyState
             icon="tribes"
             title={refused ? strings.notHere : t.offline}
-            says={refused ? strings.notHereSays : strings.needsConnection}
+            description={refused ? strings.notHereDescription : strings.needsConnection}
           >
             <a class="button" href={toTribe()}>
               {strings.allTribes}
@@ -316,7 +316,7 @@ function Header({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<void>
 function JoinButton({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<void> }) {
   const { conversation_id, join_rule } = tribe;
   const invited = invitations.value.some((i) => i.conversation_id === conversation_id);
-  const does = (method: 'Groups.Join' | 'Groups.Decline' | 'Groups.WithdrawRequest') => () =>
+  const perform = (method: 'Groups.Join' | 'Groups.Decline' | 'Groups.WithdrawRequest') => () =>
     void enqueue(method, { conversation_id })
       .then(scheduleSync, () => {})
       .then(renew);
@@ -324,11 +324,11 @@ function JoinButton({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<v
   if (invited || join_rule === 'OPEN')
     return (
       <>
-        <button class="button main" disabled={!connected.value} onClick={does('Groups.Join')}>
+        <button class="button main" disabled={!connected.value} onClick={perform('Groups.Join')}>
           {t.join}
         </button>
         {invited && (
-          <button class="button" onClick={does('Groups.Decline')}>
+          <button class="button" onClick={perform('Groups.Decline')}>
             {t.decline}
           </button>
         )}
@@ -336,7 +336,7 @@ function JoinButton({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<v
     );
   if (tribe.requested)
     return (
-      <button class="button" onClick={does('Groups.WithdrawRequest')}>
+      <button class="button" onClick={perform('Groups.WithdrawRequest')}>
         {strings.withdraw}
       </button>
     );
@@ -359,10 +359,10 @@ function StatusNotice({ tribe }: { tribe: TribeInfo }) {
   const { conversation_id, ends_at } = tribe;
   const restriction = dialog(conversation_id)?.info?.custom_rights?.restriction;
   const invited = invitations.value.find((i) => i.conversation_id === conversation_id);
-  const note = (icon: IconName, says: string, warn = true, more?: preact.ComponentChildren) => (
+  const note = (icon: IconName, description: string, warn = true, more?: preact.ComponentChildren) => (
     <p class={warn ? 'notice warn' : 'notice'} role="status">
       <Icon name={icon} />
-      <span class="grow">{says}</span>
+      <span class="grow">{description}</span>
       {more}
     </p>
   );

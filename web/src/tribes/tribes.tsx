@@ -39,24 +39,24 @@ export function Tribes() {
   const conversation = Number(first);
   if (Number.isSafeInteger(conversation) && conversation > 0)
     return (
-      <Lazy key={conversation} load={() => import('./tribe.tsx')} what="Tribe" props={{ conversation, part, tag }} />
+      <Lazy key={conversation} load={() => import('./tribe.tsx')} name="Tribe" props={{ conversation, part, tag }} />
     );
   return (
     <>
       <Home at={first} />
       {first === 'of' && part ? (
-        <Lazy key={part} load={() => import('./page.tsx')} what="Page" props={{ of: part, tag, up: toTribe() }} />
+        <Lazy key={part} load={() => import('./page.tsx')} name="Page" props={{ of: part, tag, up: toTribe() }} />
       ) : Object.hasOwn(lists, first) ? (
-        <Lazy key={first} load={() => import('./lists.tsx')} what="OwnList" props={{ list: first as List }} />
+        <Lazy key={first} load={() => import('./lists.tsx')} name="OwnList" props={{ list: first as List }} />
       ) : first === 'discover' && discoveryEnabled.value ? (
         <Lazy
           key={first}
           load={() => import('../feed/discover.tsx')}
-          what="Discover"
+          name="Discover"
           props={{ tag: part || undefined }}
         />
       ) : first === 'recommended' && discoveryEnabled.value ? (
-        <Lazy key={first} load={() => import('../feed/recommended.tsx')} what="Recommended" props={{}} />
+        <Lazy key={first} load={() => import('../feed/recommended.tsx')} name="Recommended" props={{}} />
       ) : first === 'all' ? (
         <section class="main-pane empty">
           <Welcome />
@@ -65,7 +65,7 @@ export function Tribes() {
         <Lazy
           key="feed"
           load={() => import('../feed/feed.tsx')}
-          what="Feed"
+          name="Feed"
           props={{ conversation: Number(part) || 0, seq: Number(tag) || undefined, first: !first }}
         />
       )}

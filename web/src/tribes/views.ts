@@ -11,7 +11,7 @@ import { me } from '../store/state.ts';
  * user scrolls past.
  */
 const minViewTime = 1000;
-const most = 20;
+const max = 20;
 
 const waiting = new Map<number, number[]>();
 
@@ -21,7 +21,7 @@ function viewed(conversation_id: number, seq: number) {
   if (seqs.push(seq) > 1) return;
   setTimeout(() => {
     waiting.delete(conversation_id);
-    call('Posts.View', { conversation_id, seqs: seqs.slice(0, most) }).catch(() => {}); // View counts are best effort.
+    call('Posts.View', { conversation_id, seqs: seqs.slice(0, max) }).catch(() => {}); // View counts are best effort.
   }, 100);
 }
 

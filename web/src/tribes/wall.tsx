@@ -104,13 +104,13 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
       ))}
       {list && [...new Set([...pinned, ...posts.map((p) => p.seq!)])].map(one)}
       {list === undefined && !connected.value && (
-        <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />
+        <EmptyState icon="clock" title={t.offline} description={strings.needsConnection} />
       )}
       {(list === null || (list && !list.page.cursor)) && !posts.length && !waiting.length && !banned && (
         <EmptyState
           icon={hashtag ? 'search' : 'write'}
           title={hashtag ? t.nothingFound : d ? strings.noPosts : strings.noPublicPosts}
-          says={
+          description={
             hashtag
               ? undefined
               : writes
@@ -235,7 +235,7 @@ export function Layers({
         <Lazy
           key={`${conversation} ${seq}`}
           load={() => import('./thread.tsx')}
-          what="OpenPost"
+          name="OpenPost"
           props={{ conversation, seq, rights, up }}
         />
       ) : null}

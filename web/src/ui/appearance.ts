@@ -8,8 +8,8 @@ const place = 'kith-theme';
 
 const chosen = (): Theme => {
   try {
-    const there = localStorage.getItem(place);
-    return there === 'light' || there === 'dark' ? there : 'system';
+    const existing = localStorage.getItem(place);
+    return existing === 'light' || existing === 'dark' ? existing : 'system';
   } catch {
     return 'system'; // Storage is blocked.
   }

@@ -70,7 +70,7 @@ export function Avatar({ id, name, image, size, shape, here, children }: AvatarP
         initials(name)
       )}
       {image?.startsWith('kith-') && (
-        <Lazy load={photos} what="AvatarPhoto" props={{ user: String(id), file: image }} quiet />
+        <Lazy load={photos} name="AvatarPhoto" props={{ user: String(id), file: image }} quiet />
       )}
       {children}
     </span>
@@ -116,7 +116,7 @@ interface GroupAvatarProps {
 export function GroupAvatar({ group: { conversation_id = 0, type, name = '', photo }, size }: GroupAvatarProps) {
   return (
     <Avatar id={conversation_id} name={name} size={size} shape={type === 'TRIBE' ? 'tribe' : 'group'}>
-      {photo && <Lazy load={photos} what="GroupPhoto" props={{ conversation_id, file: photo }} quiet />}
+      {photo && <Lazy load={photos} name="GroupPhoto" props={{ conversation_id, file: photo }} quiet />}
     </Avatar>
   );
 }

@@ -10,24 +10,24 @@ import { Icon } from './icons.tsx';
 
 interface Props<M, K extends keyof M> {
   load: () => Promise<M>;
-  what: K;
+  name: K;
   props?: M[K] extends ComponentType<infer P> ? P : never;
   quiet?: boolean; // Hides the load error, for components too small to display it.
 }
 
 export function Lazy<M extends Record<string, unknown>, K extends keyof M & string>({
   load,
-  what,
+  name,
   props,
   quiet,
 }: Props<M, K>) {
-  const key = `${what}`;
+  const key = `${name}`;
   const failed = useSignal(false);
   useEffect(() => {
     if (!loaded.value.has(key))
       load().then(
         (m) => {
-          loaded.value = new Map(loaded.value).set(key, m[what] as ComponentType);
+          loaded.value = new Map(loaded.value).set(key, m[name] as ComponentType);
         },
         () => {
           failed.value = true;

@@ -15,8 +15,8 @@ export function listenForLongPress() {
     const { signal } = stop;
     const timer = setTimeout(() => {
       stop.abort();
-      const asked = new MouseEvent('contextmenu', { bubbles: true, cancelable: true, clientX, clientY });
-      if (!target!.dispatchEvent(asked)) swallowClick();
+      const menuEvent = new MouseEvent('contextmenu', { bubbles: true, cancelable: true, clientX, clientY });
+      if (!target!.dispatchEvent(menuEvent)) swallowClick();
     }, long);
     const end = () => {
       clearTimeout(timer);

@@ -83,9 +83,9 @@ export function Select<V extends string | number>({ name, hint, now, among, set 
         <RowLabel name={name} hint={hint} />
         <span class="value">
           <select value={now} onChange={(e) => set(among[e.currentTarget.selectedIndex]![0])}>
-            {among.map(([v, says]) => (
+            {among.map(([v, description]) => (
               <option key={v} value={v}>
-                {says}
+                {description}
               </option>
             ))}
           </select>

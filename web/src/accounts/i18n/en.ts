@@ -17,7 +17,7 @@ export const en = {
   continueWith: (name: string) => `Continue with ${name}`,
   signUpByName: 'Sign up with a username',
   newAccount: 'New account',
-  newAccountSays: 'Keep your password safe. It’s the only way to sign in until you add another.',
+  newAccountDescription: 'Keep your password safe. It’s the only way to sign in until you add another.',
   chooseUsername: 'Username',
   notSignedIn: 'Couldn’t sign in',
   notDone: 'Something went wrong',
@@ -47,7 +47,8 @@ export const en = {
   enterSecond: 'Enter your second password',
   hintIs: (hint: string) => `Hint: ${hint}`,
   forgotten: 'Forgot password?',
-  forgottenSays: 'A reset takes several days. We’ll notify your devices, and you can cancel it from any of them.',
+  forgottenDescription:
+    'A reset takes several days. We’ll notify your devices, and you can cancel it from any of them.',
   reset: 'Reset password',
   resetBegun: 'Password reset requested',
   resetAt: (when: string) => `After the reset (${when}), you can sign in without your second password.`,
@@ -57,52 +58,52 @@ export const en = {
     `Someone asked to reset your second password. If this wasn’t you, cancel the reset before it takes effect (${when}).`,
   stopReset: 'Cancel reset',
   dormant: 'Is this a new number?',
-  dormantSays:
+  dormantDescription:
     'This number is linked to an inactive account, which may belong to a previous owner. If it’s yours, sign in another way, use your old device or contact the server admin.',
   accountIsMine: 'This is my account',
   numberIsNew: 'Create an account',
   scan: 'Scan this code',
-  scanSays: 'Use the camera on a phone where you’re signed in.',
+  scanDescription: 'Use the camera on a phone where you’re signed in.',
   qrCode: 'QR code',
 
   welcome: 'Welcome',
-  welcomeSays: 'Enter your name, and add a username so people can find you.',
+  welcomeDescription: 'Enter your name, and add a username so people can find you.',
   yourName: 'Your name',
   usernameIfWanted: 'Username (optional)',
   approve: 'Link a new device?',
   typeNumber: (number: string) => `To continue, type ${number}.`,
   theNumber: 'Number shown above',
   notThatNumber: 'the number doesn’t match',
-  approveSays:
+  approveDescription:
     'The device will have access to all your chats. Continue only if it’s yours and in front of you. If someone sent you this link, cancel.',
   sameNetwork: 'on your network',
   otherNetwork: (network: string) => `on another network: ${network}`,
   signItIn: 'Link device',
   wasItYou: 'Was this you?',
-  wasItYouSays: 'Someone signed in to your account on a new device.',
-  reminderSays:
+  wasItYouDescription: 'Someone signed in to your account on a new device.',
+  reminderDescription:
     'A new device was approved for your account. We’re checking again in case someone else was using your device.',
   itWasMe: 'It was me',
   notMe: 'No, sign it out',
   strangerOut: 'Device signed out',
-  strangerOutSays: (way: string) =>
+  strangerOutDescription: (way: string) =>
     `Sign-in method used: ${way}. Change it, remove any methods you don’t recognize and turn on two-step verification. Account recovery removes all but the oldest method.`,
 
-  securitySays: 'Add a second sign-in method in case you lose access to one.',
+  securityDescription: 'Add a second sign-in method in case you lose access to one.',
   waysToSignIn: 'Sign-in methods',
   twoSteps: 'Two-step verification',
-  twoStepsSays:
+  twoStepsDescription:
     'You’ll need your second password whenever you sign in without a passkey. For the first few days only, you can remove it with a code, in case someone else set it.',
   newPasskey: 'New passkey',
-  passkeySays: 'Sign in with your face, fingerprint or PIN',
+  passkeyDescription: 'Sign in with your face, fingerprint or PIN',
   passwordSaved: 'Password saved',
   othersStay: 'Your other devices are still signed in. Sign them out if someone else might have access.',
-  passwordSays: 'Use at least 8 characters. A few words are easy to remember and hard to guess.',
-  addressSays: 'Only used for verification codes. No one else can see it.',
+  passwordDescription: 'Use at least 8 characters. A few words are easy to remember and hard to guess.',
+  addressDescription: 'Only used for verification codes. No one else can see it.',
   enterOnly: { MAIL: 'Enter an email address', PHONE: 'Enter a phone number starting with + and the country code' },
-  wayBackSays:
+  wayBackDescription:
     'For a few days, anyone with access to the old sign-in method can use it to recover your account. Only a second password set well in advance prevents this.',
-  formerSays: (when: string) =>
+  formerDescription: (when: string) =>
     `This sign-in method was replaced or removed (${when}). If this wasn’t you, recover your account.`,
   formerSeveral:
     'It was linked to several accounts. The first is most likely yours; an attacker may have created the rest.',
@@ -111,16 +112,16 @@ export const en = {
     `${label} was replaced or removed (${when}). If this wasn’t you, recover your account. Deadline: ${until}.`,
   formerUntil: (when: string) => `Removed. Works for recovery until ${when}`,
   notMyLock: 'I didn’t set this password',
-  lockSays: 'This second password was set recently, so you can remove it with your code.',
+  lockDescription: 'This second password was set recently, so you can remove it with your code.',
   lockWarning: (label: string, when: string, until: string) =>
     `A second password was set for your account (${when}). If this wasn’t you, recover your account with ${label}. Deadline: ${until}.`,
   unlocksUntil: (when: string) => `No second password needed until ${when}`,
   toOtherAccount: 'Use the other account',
   otherAccount: 'This sign-in method belongs to another account',
   anchor: 'Account recovery',
-  anchorSays:
+  anchorDescription:
     'If your account is stolen, recover it with your oldest email, phone number or linked account. Keep that method secure and up to date.',
-  passwordAnchorSays:
+  passwordAnchorDescription:
     'If your account is stolen, recover it with your password. A week after you add an email or phone number, you’ll use that instead.',
   stolen: 'Recover my account',
   takeBack: 'Recover account',
@@ -129,23 +130,23 @@ export const en = {
   askSupport: 'Can’t use that method? Create a new account, and contact support from its settings.',
   useOldest:
     'Use your oldest email, phone number or linked account, even if it was removed. If none is at least a week old, use your username.',
-  takeBackSays:
+  takeBackDescription:
     'Recovery signs out all other devices and removes all other sign-in methods. On a new device, it can take a day.',
   whatStays: (name: string) => `You’ll keep this method: ${name}.`,
   nameToSignIn: 'Username or email',
   noResetToTakeBack: 'To recover this account, you need your second password or recovery email.',
   takenBack: 'Account recovered',
-  takenBackSays:
+  takenBackDescription:
     'All other devices were signed out, and scheduled messages won’t be sent. Add your other sign-in methods again, and check your privacy and account deletion settings.',
   takenBackAt: (when: string) => `Recovery completes: ${when}`,
   takeBackWaits: 'Recovery in progress',
-  takeBackWaitsSays: (when: string) =>
+  takeBackWaitsDescription: (when: string) =>
     `This device is new, so other devices stay signed in until ${when}. They can read and send messages, but can’t change your sign-in methods. Recovery continues even if you’re signed out.`,
   takeBackWarning: (name: string, when: string) =>
     `Someone started account recovery using ${name}. If this wasn’t you, stop it, or you’ll be signed out and lose your other sign-in methods. Deadline: ${when}.`,
   stopTakeBack: 'No, stop recovery',
   takeBackStopped: 'Recovery stopped',
-  takeBackStoppedSays:
+  takeBackStoppedDescription:
     'Their device was signed out, but they can try again in 10 minutes. Change the compromised account or email password now.',
   secureFirst: 'If someone else can get your codes, block your SIM or change your email password first.',
   addSecond: 'Turn on two-step verification. It takes full effect after a week.',
@@ -155,13 +156,13 @@ export const en = {
   takeBackHere: 'Recover on this device',
   tryAgain: 'Check your connection and try again.',
   oldNumber: 'Old number',
-  oldNumberSays: (label: string) => `First, we’ll send a code to ${label}.`,
+  oldNumberDescription: (label: string) => `First, we’ll send a code to ${label}.`,
   newNumber: 'New number',
   numberLost: 'I no longer have this number',
-  numberLostSays:
+  numberLostDescription:
     'Without your old number, the change takes several days. We’ll notify your devices, and you can cancel it from any of them.',
   numberChanges: 'Number change requested',
-  numberChangesSays: (label: string, when: string) =>
+  numberChangesDescription: (label: string, when: string) =>
     `Someone asked to change your number to ${label}. If this wasn’t you, cancel the change before it takes effect (${when}).`,
   stopChange: 'Cancel change',
   stop: 'Stop',
@@ -175,10 +176,10 @@ export const en = {
   remove: 'Remove',
   removeIt: 'Remove sign-in method?',
   confirm: 'Confirm it’s you',
-  confirmSays: 'We won’t ask again for 10 minutes.',
+  confirmDescription: 'We won’t ask again for 10 minutes.',
   codesLater: 'You can also use a code a week after adding your email or phone number.',
   newHere: 'This device is new',
-  newHereSays: (when: string) => `Approve this device from another one, or wait until ${when}.`,
+  newHereDescription: (when: string) => `Approve this device from another one, or wait until ${when}.`,
   activity: 'Recent activity',
   noActivity: 'Sign-ins, settings changes and actions that apps take on your behalf will appear here.',
   earlier: 'Show earlier',

@@ -5,16 +5,16 @@ const days = plural('en', { one: '# day', other: '# days' });
 export const en = {
   // Ask section
   overview: 'Overview',
-  overviewSays: 'Highlights and reminders',
+  overviewDescription: 'Highlights and reminders',
   assistants: 'Assistants',
   askAnything: (name: string) => `Ask ${name}`,
   readsNothingYet: 'The assistant only reads chats you share. Each answer shows what it read.',
   askHint: 'Ask about your chats',
   afresh: 'Clear chat',
   afreshAsk: 'Clear this chat?',
-  afreshSays: 'All questions and answers here will be deleted, and the assistant will forget them.',
+  afreshDescription: 'All questions and answers here will be deleted, and the assistant will forget them.',
   gone: 'This assistant is no longer available',
-  tooLong: (most: number) => `Questions can be up to ${most} characters`,
+  tooLong: (max: number) => `Questions can be up to ${max} characters`,
   fewLeft: plural('en', { one: '# question left today', other: '# questions left today' }),
   noneLeft: 'Question limit reached. Try again later.',
 
@@ -141,9 +141,9 @@ export const en = {
 
   // Settings
   mayAsk: 'Use assistants',
-  mayAskSays: 'Turning this off stops any answers in progress.',
+  mayAskDescription: 'Turning this off stops any answers in progress.',
   keepTexts: 'Help improve assistants',
-  keepTextsSays:
+  keepTextsDescription:
     'Saves the questions you ask outside groups until you delete them. Answers are also saved, unless they use other people’s messages. Turning this off deletes the saved text.',
   record: 'Question history',
   noUses: 'No questions yet',

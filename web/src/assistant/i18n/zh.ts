@@ -3,16 +3,16 @@ import type { Strings } from './en.ts';
 
 export const zh: Strings = {
   overview: '概览',
-  overviewSays: '未读摘要和提醒',
+  overviewDescription: '未读摘要和提醒',
   assistants: '助手',
   askAnything: (name) => `向 ${name} 提问`,
   readsNothingYet: '助手只会读取你授权的聊天，每条回答都会注明来源。',
   askHint: '就聊天内容提问',
   afresh: '清空对话',
   afreshAsk: '清空对话？',
-  afreshSays: '这段对话的所有问题和回答都会被删除，助手也不再记得它们。',
+  afreshDescription: '这段对话的所有问题和回答都会被删除，助手也不再记得它们。',
   gone: '该助手已下线',
-  tooLong: (most) => `一个问题最多 ${most} 个字符`,
+  tooLong: (max) => `一个问题最多 ${max} 个字符`,
   fewLeft: chinese('今天还可以提 # 个问题'),
   noneLeft: '提问次数已达上限，请稍后再试。',
 
@@ -119,9 +119,9 @@ export const zh: Strings = {
   notAPerson: 'AI 助手，非真人',
 
   mayAsk: '使用助手',
-  mayAskSays: '关闭后，正在生成的回答会立即结束。',
+  mayAskDescription: '关闭后，正在生成的回答会立即结束。',
   keepTexts: '帮助改进助手',
-  keepTextsSays: '保存你在群组外的提问（直至你删除）及未引用他人消息的回答。关闭后将删除已保存的内容。',
+  keepTextsDescription: '保存你在群组外的提问（直至你删除）及未引用他人消息的回答。关闭后将删除已保存的内容。',
   record: '提问记录',
   noUses: '暂无提问记录',
   tokens: chinese('# 个词元'),

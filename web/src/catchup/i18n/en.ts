@@ -26,7 +26,7 @@ export const en = {
   offline: 'Not available offline.',
   details: 'More',
   caughtUp: 'You’re all caught up',
-  caughtUpSays: 'Highlights from unread chats will appear here.',
+  caughtUpDescription: 'Highlights from unread chats will appear here.',
   otherChats: plural('en', { one: '# more chat has unread messages.', other: '# more chats have unread messages.' }),
 
   whoSaid: 'Who said what about…',

@@ -27,7 +27,7 @@ export const zh: Strings = {
   offline: '此功能需要联网。',
   details: '详情',
   caughtUp: '你没有错过任何消息',
-  caughtUpSays: '未读消息的重点会显示在这里。',
+  caughtUpDescription: '未读消息的重点会显示在这里。',
   otherChats: chinese('另有 # 个聊天有未读消息。'),
 
   whoSaid: '按话题查找发言…',

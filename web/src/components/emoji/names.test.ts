@@ -4,8 +4,8 @@ import { find, parse } from './names.ts';
 import ru from './ru.txt?raw';
 import zh from './zh.txt?raw';
 
-const first = (file: string, language: string, sought: string) =>
-  find(parse(file, language), sought)
+const first = (file: string, language: string, query: string) =>
+  find(parse(file, language), query)
     .slice(0, 8)
     .map((e) => e.emoji);
 

@@ -36,8 +36,8 @@ const country = (flag: string) =>
  * find returns the emoji that match every query word. Name prefix matches rank first, then word prefix
  * matches, then substring matches.
  */
-export function find(groups: Emoji[][], sought: string): Emoji[] {
-  const parts = sought.toLowerCase().split(/\s+/).filter(Boolean);
+export function find(groups: Emoji[][], query: string): Emoji[] {
+  const parts = query.toLowerCase().split(/\s+/).filter(Boolean);
   const whole = ` ${parts.join(' ')}`;
   const rank = ({ words }: Emoji) =>
     words.startsWith(whole) ? 0 : parts.every((part) => words.includes(` ${part}`)) ? 1 : 2;

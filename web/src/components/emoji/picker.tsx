@@ -46,9 +46,9 @@ function remember(emoji: string) {
 const columns = 8;
 
 export function Picker({ choose }: { choose: (emoji: string, event: Event) => void }) {
-  const sought = useSignal('');
+  const query = useSignal('');
   const { groups } = known!;
-  const found = sought.value.trim() ? find(groups, sought.value) : undefined;
+  const found = query.value.trim() ? find(groups, query.value) : undefined;
   const all = useMemo(() => {
     // Memoized, because the full list is large and does not depend on the query.
     const latest = recent();
@@ -78,9 +78,9 @@ export function Picker({ choose }: { choose: (emoji: string, event: Event) => vo
           autofocus={!matchMedia('(pointer: coarse)').matches}
           placeholder={t.searchEmoji}
           aria-label={t.searchEmoji}
-          value={sought.value}
+          value={query.value}
           onInput={(e) => {
-            sought.value = e.currentTarget.value;
+            query.value = e.currentTarget.value;
           }}
           onKeyDown={(e) => {
             if (e.key === 'Enter' && found?.[0]) {

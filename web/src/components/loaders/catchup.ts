@@ -5,10 +5,10 @@ import { userResource } from '../../store/resource.ts';
 /** Whether any reminder is due. The reminders themselves are not stored on the device. */
 export const reminderDue = userResource({
   key: 'due',
-  first: false,
+  initial: false,
   events: ['ReminderDue', 'RemindersChanged'],
-  ask: async (call) => Boolean((await call('Reminders.List', {})).reminders?.some((r) => r.due)),
-  after: (there) => there,
+  fetcher: async (call) => Boolean((await call('Reminders.List', {})).reminders?.some((r) => r.due)),
+  apply: (existing) => existing,
 });
 
 /** openMissed shows highlights of the messages after seq `after`, or of the unread messages by default. */

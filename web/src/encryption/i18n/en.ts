@@ -42,17 +42,18 @@ export const en = {
   notEncrypted: 'This chat should be end-to-end encrypted, but the server isn’t encrypting it. Nothing will be sent.',
   allowUnencrypted: 'Use without encryption',
   allowUnencryptedAsk: 'Use this chat without encryption?',
-  allowUnencryptedSays: 'The server will be able to read everything that you send here. This can’t be undone.',
+  allowUnencryptedDescription: 'The server will be able to read everything that you send here. This can’t be undone.',
   startAnother: 'Start another secret chat?',
-  startAnotherSays: 'You already have a secret chat with this person on this device.',
+  startAnotherDescription: 'You already have a secret chat with this person on this device.',
   start: 'Start',
   ended: 'This secret chat has ended.',
   mutedSecretHint: 'Push notifications still arrive, because the server can’t tell secret chats apart',
-  timerSays: 'Deletes new messages on both devices after they’re read',
+  timerDescription: 'Deletes new messages on both devices after they’re read',
   timerIs: (time: string) => `New messages self-destruct ${time} after they’re read`,
   off: 'Off',
-  clearSays: (name: string) => `All messages will be deleted for you and ${name}. This can’t be undone.`,
-  endSays: (name: string) => `The chat and its messages will be deleted for you and ${name}. This can’t be undone.`,
+  clearDescription: (name: string) => `All messages will be deleted for you and ${name}. This can’t be undone.`,
+  endDescription: (name: string) =>
+    `The chat and its messages will be deleted for you and ${name}. This can’t be undone.`,
   locked: 'Link this device to read and send encrypted messages.',
   unsupported:
     'Encryption isn’t available. It needs an HTTPS address and a recent browser, and the server must allow it.',
@@ -61,7 +62,7 @@ export const en = {
 
   // Safety numbers
   safetyNumber: 'Safety number',
-  safetySays: (name: string) =>
+  safetyDescription: (name: string) =>
     `Compare this number with the one on ${name}’s device, in person or on a call. If they match, no one else can read your messages.`,
   safetyCode: 'QR code of the safety number',
   noSafetyNumber: (name: string) => `${name} hasn’t set up encryption yet.`,
@@ -69,7 +70,7 @@ export const en = {
   markVerified: 'Mark as verified',
   clearVerified: 'Clear verification',
   changed: (name: string) => `Your safety number with ${name} has changed.`,
-  changedSays:
+  changedDescription:
     'They may have reset their keys, or someone may be impersonating them. Your messages wait until you accept.',
   accept: 'Accept',
   verify: 'Verify',
@@ -81,7 +82,7 @@ export const en = {
   about:
     'Only you and the people you write to can read encrypted chats. This feature hasn’t had an independent security audit yet.',
   recoveryKey: 'Recovery key',
-  recoveryKeySays: 'Unlocks encrypted chats, your backup and Passport on a new device',
+  recoveryKeyDescription: 'Unlocks encrypted chats, your backup and Passport on a new device',
   notSaved: 'Not saved yet',
   show: 'Show',
   keepKey:
@@ -89,14 +90,14 @@ export const en = {
   keySaved: 'I’ve saved it',
   linkDevice: 'Link this device',
   enterKey: 'Enter recovery key',
-  enterKeySays: 'It starts with AGE-SECRET-KEY. You can find it in Settings > Encryption on a linked device.',
+  enterKeyDescription: 'It starts with AGE-SECRET-KEY. You can find it in Settings > Encryption on a linked device.',
   useDevice: 'Use another device',
-  useDeviceSays: 'Scan a QR code with a device that is already linked',
-  scanSays: 'Scan this code with the camera of a linked device, or open the link there.',
+  useDeviceDescription: 'Scan a QR code with a device that is already linked',
+  scanDescription: 'Scan this code with the camera of a linked device, or open the link there.',
   linkCode: 'QR code for linking this device',
   confirmationCode: 'Confirmation code',
   approve: 'Link a new device?',
-  approveSays:
+  approveDescription:
     'The new device will get your recovery key, and can read your encrypted chats, backup and Passport. Continue only if it’s your own device, and it’s in front of you.',
   wrongCode: 'That isn’t the code on the new device',
   typeCode: 'Enter the confirmation code that the new device shows.',
@@ -105,7 +106,7 @@ export const en = {
   cannotApprove: 'Open this link on a device that is already linked.',
   reset: 'Reset encryption keys',
   resetHint: 'If your recovery key is lost or stolen',
-  resetSays:
+  resetDescription:
     'Your backup and Passport documents will be deleted, and your secret chats will end. You’ll get a new recovery key, and will need to link your other devices again. Your contacts will see that your safety number has changed.',
   resetAction: 'Reset',
   failed: 'Something went wrong. Check your connection and try again.',
@@ -113,9 +114,10 @@ export const en = {
   // Backup
   backup: 'Chat backup',
   backUp: 'Back up encrypted chats',
-  backUpSays: 'Daily, encrypted with your recovery key. Secret chats, disappearing messages and files aren’t included.',
+  backUpDescription:
+    'Daily, encrypted with your recovery key. Secret chats, disappearing messages and files aren’t included.',
   keepFor: 'Keep backup for',
-  keepForSays: 'Counted from the last backup',
+  keepForDescription: 'Counted from the last backup',
   untilDeleted: 'Until deleted',
   lastBackup: 'Last backup',
   noBackup: 'No backup yet',
@@ -123,15 +125,15 @@ export const en = {
   backUpNow: 'Back up now',
   restoreBackup: 'Restore from backup',
   restore: 'Restore',
-  restoreSays: 'Add the backup’s messages to this device',
+  restoreDescription: 'Add the backup’s messages to this device',
   restoring: 'Restoring…',
   restored: plural('en', { one: '# message restored', other: '# messages restored' }),
   deleteBackup: 'Delete backup?',
-  deleteBackupSays: 'This also turns off daily backups. Messages on your devices aren’t deleted.',
+  deleteBackupDescription: 'This also turns off daily backups. Messages on your devices aren’t deleted.',
 
   // Passport
   passport: 'Passport',
-  passportSays: (count: number, size: string) =>
+  passportDescription: (count: number, size: string) =>
     `Keep up to ${count} personal documents of ${size} each. Only your linked devices can open them or see their names.`,
   addDocument: 'Add document',
   documentTitle: 'Title',
@@ -140,7 +142,7 @@ export const en = {
   unreadable: 'Couldn’t open this document',
   download: 'Download',
   deleteDocument: (title: string) => `Delete “${title}”?`,
-  deleteDocumentSays: 'It will be deleted on all your devices. This can’t be undone.',
+  deleteDocumentDescription: 'It will be deleted on all your devices. This can’t be undone.',
 };
 
 export type Strings = typeof en;

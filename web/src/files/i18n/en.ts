@@ -14,12 +14,12 @@ export const en = {
   originalHint: 'Original quality, including location data',
   metadataKept: 'Videos and files are sent unchanged. They may reveal where and when they were made.',
   once: 'View once',
-  onceSays: 'Disappears after viewing. Screenshots are still possible.',
+  onceDescription: 'Disappears after viewing. Screenshots are still possible.',
   notOnce: 'View once works only for a single photo that isn’t sent as a file.',
   onlyAsDocument: 'No preview available. This will be sent as a file.',
-  tooLarge: (most: string) => `Can’t send files larger than ${most}.`,
+  tooLarge: (max: string) => `Can’t send files larger than ${max}.`,
   empty: 'Can’t send folders or empty files.',
-  tooMany: (most: number) => `You can send up to ${most} files at a time.`,
+  tooMany: (max: number) => `You can send up to ${max} files at a time.`,
   uploading: 'Uploading',
   partOf: (part: string, whole: string) => `${part} of ${whole}`,
   waits: 'Waiting…',
@@ -63,17 +63,17 @@ export const en = {
   // Shared files
   kinds: { media: 'Photos and videos', documents: 'Documents', voice: 'Voice' },
   noneShared: 'Nothing here yet',
-  noneSharedSays: 'Files shared in this chat will appear here.',
+  noneSharedDescription: 'Files shared in this chat will appear here.',
   needsConnection: 'Go online to see files.',
 
   // Storage usage and profile photo
   yourFiles: 'Your uploads',
   used: (used: string, quota: string) => `${used} of ${quota} used`,
-  usedSays: 'Files are deleted once no message contains them.',
+  usedDescription: 'Files are deleted once no message contains them.',
   states: { UPLOADING: 'incomplete', READY: '', HELD: 'under review', REFUSED: 'rejected' },
   delete: (name: string) => `Delete ${name}`,
   deleteAsk: 'Delete this file?',
-  deleteSays: (name: string) =>
+  deleteDescription: (name: string) =>
     `“${name}” will no longer be available to anyone. Messages, blurred previews and downloaded copies aren’t deleted. This can’t be undone.`,
   yourPhoto: 'Crop photo',
   movePhoto: 'Drag or use the arrow keys to reposition',

@@ -25,23 +25,23 @@ export const en = {
   register: 'Third-party services',
 
   needGuardian: 'Ask a parent for permission',
-  needGuardianSays: 'Ask a parent or guardian to enter this code in their Kith privacy settings.',
+  needGuardianDescription: 'Ask a parent or guardian to enter this code in their Kith privacy settings.',
   codeUntil: (when: string) => `Code expires: ${when}.`,
   newCode: 'Get a new code',
   wasAllowed: 'I have permission',
   yourGuardian: 'Your guardian',
   otherGuardian: 'Change guardian',
-  otherGuardianSays:
+  otherGuardianDescription:
     'Your guardian can’t see your messages. If this isn’t your parent or guardian, ask the right adult to take over.',
   allowChild: 'Parental consent',
   childCode: 'Code',
   whoseCode: (name: string) => `This code is from ${name}.`,
-  allowChildSays: 'You won’t see their messages. You can withdraw consent at any time.',
+  allowChildDescription: 'You won’t see their messages. You can withdraw consent at any time.',
   allow: 'Allow',
 
   yourConsent: 'Optional data use',
   ledger: 'Consent history',
-  ledgerSays: 'What you agreed to and when',
+  ledgerDescription: 'What you agreed to and when',
   agreedTo: (version: number) => `Agreed to version ${version}`,
   withdrawn: 'Withdrawn',
   withdrawnByGuardian: 'Withdrawn by your guardian',
@@ -62,92 +62,107 @@ export const en = {
   wardPurposes: {
     assistants: {
       name: 'Assistants',
-      says: 'Your child can choose to send questions and shared data to an AI model.',
+      description: 'Your child can choose to send questions and shared data to an AI model.',
     },
     cross_border: {
       name: 'Cross-border transfers',
-      says: 'Your child can choose features that send data outside this server’s region.',
+      description: 'Your child can choose features that send data outside this server’s region.',
     },
     diagnostics: {
       name: 'Crash and usage reports',
-      says: 'Your child can choose to send counts of app errors and screen views.',
+      description: 'Your child can choose to send counts of app errors and screen views.',
     },
-    contacts: { name: 'Phone contacts', says: 'Your child can choose to upload contacts to find people they know.' },
-    marketing: { name: 'News and offers', says: 'Your child can choose to get marketing messages from the operator.' },
+    contacts: {
+      name: 'Phone contacts',
+      description: 'Your child can choose to upload contacts to find people they know.',
+    },
+    marketing: {
+      name: 'News and offers',
+      description: 'Your child can choose to get marketing messages from the operator.',
+    },
     push: {
       name: 'Notifications',
-      says: 'Your child can choose to get notifications through the device maker’s push service.',
+      description: 'Your child can choose to get notifications through the device maker’s push service.',
     },
     translation: {
       name: 'Translation',
-      says: 'Your child can choose to send messages to a translation service.',
+      description: 'Your child can choose to send messages to a translation service.',
     },
     transcription: {
       name: 'Voice to text',
-      says: 'Your child can choose to send the audio of voice messages and videos to a transcription service.',
+      description: 'Your child can choose to send the audio of voice messages and videos to a transcription service.',
     },
   },
   purposes: {
     assistants: {
       name: 'Assistants',
-      says: 'Sends your questions and the data you share to the AI provider shown in “Ask”. Required to use assistants.',
+      description:
+        'Sends your questions and the data you share to the AI provider shown in “Ask”. Required to use assistants.',
     },
     cross_border: {
       name: 'Cross-border transfers',
-      says: 'Lets features use services outside this server’s region. Turning this off also turns off those features.',
+      description:
+        'Lets features use services outside this server’s region. Turning this off also turns off those features.',
     },
     diagnostics: {
       name: 'Crash and usage reports',
-      says: 'Sends counts of app starts, errors and screen views to this server. Only totals are stored, without your name or messages.',
+      description:
+        'Sends counts of app starts, errors and screen views to this server. Only totals are stored, without your name or messages.',
     },
     improve_assistants: {
       name: 'Help improve assistants',
-      says: 'Saves your questions and their answers. Turning this off deletes the saved text.',
+      description: 'Saves your questions and their answers. Turning this off deletes the saved text.',
     },
     contacts: {
       name: 'Phone contacts',
-      says: 'Finds people you know, and counts numbers anonymously for invite suggestions. Turning this off deletes uploaded contacts.',
+      description:
+        'Finds people you know, and counts numbers anonymously for invite suggestions. Turning this off deletes uploaded contacts.',
     },
     encounters: {
       name: 'Crossed paths',
-      says: 'You and the people you pass see each other a few hours later. Turning this off deletes your crossed paths.',
+      description:
+        'You and the people you pass see each other a few hours later. Turning this off deletes your crossed paths.',
     },
     interests: {
       name: 'Interests in Nearby',
-      says: 'Shows you and people nearby what you have in common. Turning this off deletes your interests.',
+      description: 'Shows you and people nearby what you have in common. Turning this off deletes your interests.',
     },
     listed_page: {
       name: 'Show your page in search',
-      says: 'Lets adults find your page by your name and public bio.',
+      description: 'Lets adults find your page by your name and public bio.',
     },
     browsing_recommendations: {
       name: 'Recommendations from viewing history',
-      says: 'Uses the tribes and posts you viewed to improve your recommendations. Turning this off or clearing your history takes effect immediately.',
+      description:
+        'Uses the tribes and posts you viewed to improve your recommendations. Turning this off or clearing your history takes effect immediately.',
     },
     recommendations: {
       name: 'Recommendations',
-      says: 'Suggests public tribes, events and posts based on your interests and your tribes’ tags and areas. Turning this off deletes your recommendation data.',
+      description:
+        'Suggests public tribes, events and posts based on your interests and your tribes’ tags and areas. Turning this off deletes your recommendation data.',
     },
     live_location: {
       name: 'Live location',
-      says: 'Shares your location with a chat for as long as you choose. Turning this off stops all sharing.',
+      description: 'Shares your location with a chat for as long as you choose. Turning this off stops all sharing.',
     },
     nearby: {
       name: 'Area in Nearby',
-      says: 'Shows your area to people nearby for as long as you choose. Turning this off hides you immediately.',
+      description:
+        'Shows your area to people nearby for as long as you choose. Turning this off hides you immediately.',
     },
-    marketing: { name: 'News and offers', says: 'Marketing messages from the operator, in the app only.' },
+    marketing: { name: 'News and offers', description: 'Marketing messages from the operator, in the app only.' },
     push: {
       name: 'Notifications',
-      says: 'Uses your device maker’s push service. Turning this off stops notifications on all your devices.',
+      description: 'Uses your device maker’s push service. Turning this off stops notifications on all your devices.',
     },
     translation: {
       name: 'Translation',
-      says: 'Sends messages you select to a translation service, without identifying you.',
+      description: 'Sends messages you select to a translation service, without identifying you.',
     },
     transcription: {
       name: 'Voice to text',
-      says: 'Sends the audio of voice messages and videos you select to a transcription service, without identifying you.',
+      description:
+        'Sends the audio of voice messages and videos you select to a transcription service, without identifying you.',
     },
   },
 
@@ -177,14 +192,15 @@ export const en = {
   whatIsKept: 'What’s kept',
   suspended: 'This account is suspended',
   accountEnds: 'Your account will be deleted',
-  accountEndsSays: (when: string) => `Deletion is scheduled for ${when}. You can cancel until then.`,
+  accountEndsDescription: (when: string) => `Deletion is scheduled for ${when}. You can cancel until then.`,
   keepAccount: 'Keep my account',
   idle: 'Delete my account if away for',
-  idleSays: 'Come online at least once in this period to keep your account. You’ll be warned before it’s deleted.',
+  idleDescription:
+    'Come online at least once in this period to keep your account. You’ll be warned before it’s deleted.',
   idleNever: 'Never',
 
   yourData: 'Your data',
-  yourDataSays: 'Download a copy of everything this server stores about you.',
+  yourDataDescription: 'Download a copy of everything this server stores about you.',
   getCopy: 'Export data',
   download: 'Download',
   stopCopy: 'Cancel export',
@@ -195,14 +211,15 @@ export const en = {
   copyArrives: (size: string) => `Downloading: ${size}`,
   copyBroken: 'The download was interrupted. Try again.',
   copyAsked: 'Was this you?',
-  copyAskedSays: (when: string) =>
+  copyAskedDescription: (when: string) =>
     `Another device requested an export of all your chats, contacts and settings. It’s available from ${when}.`,
   itWasMe: 'Yes, it was me',
   notMe: 'No, it wasn’t me',
   copyStopped: 'Export canceled',
-  copyStoppedSays: 'Someone else may have access to your account. Sign out all other devices to protect your chats.',
+  copyStoppedDescription:
+    'Someone else may have access to your account. Sign out all other devices to protect your chats.',
   copyTaken: 'Your data was exported',
-  copyTakenSays: (when: string) => `The server admin exported all data stored about you (${when}).`,
+  copyTakenDescription: (when: string) => `The server admin exported all data stored about you (${when}).`,
 };
 
 export type Strings = typeof en;

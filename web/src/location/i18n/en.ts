@@ -1,15 +1,15 @@
 export const en = {
   sendHere: 'Send my current location',
-  sendHereSays: 'Stays in the chat and doesn’t update.',
+  sendHereDescription: 'Stays in the chat and doesn’t update.',
   share: (time: string) => `Share my live location for ${time}`,
-  shareSays: 'Updates while this tab is active. Deleted when sharing ends.',
+  shareDescription: 'Updates while this tab is active. Deleted when sharing ends.',
   howLong: 'Duration',
   locating: 'Finding your location…',
   offline: 'No connection.',
   rough: 'Your location isn’t accurate enough to send. Try using a phone.',
 
   consentAsk: 'Share your live location?',
-  consentSays: [
+  consentDescription: [
     'Current chat members will see your exact location until you stop sharing or time runs out.',
     'It’s hidden from new members and anyone you’ve blocked or excluded in Privacy. If you’re under 18, usually only your contacts, friends and guardian can see it.',
     'The server stores only your latest location and deletes it when sharing ends. Others can still save what they see.',
@@ -37,7 +37,7 @@ export const en = {
   openMap: 'Open in OpenStreetMap',
   shareForDistances: 'Share your live location to see distances and get proximity alerts.',
   tellNear: 'Proximity alert',
-  tellNearSays: 'You’ll both be notified.',
+  tellNearDescription: 'You’ll both be notified.',
   never: 'Off',
   somebody: 'Someone',
   cameNear: (name: string, far: string, at: string) => `${name} is nearby: ${far} away at ${at}`,

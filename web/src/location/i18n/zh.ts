@@ -2,16 +2,16 @@ import type { Strings } from './en.ts';
 
 export const zh: Strings = {
   sendHere: '发送当前位置',
-  sendHereSays: '保留在聊天中，不会更新。',
+  sendHereDescription: '保留在聊天中，不会更新。',
   share: (time) => `共享实时位置 ${time}`,
-  shareSays: '此页面在前台时会持续更新，结束后即删除。',
+  shareDescription: '此页面在前台时会持续更新，结束后即删除。',
   howLong: '共享时长',
   locating: '正在定位…',
   offline: '网络未连接。',
   rough: '定位精度不足，无法发送。请尝试使用手机。',
 
   consentAsk: '共享你的实时位置？',
-  consentSays: [
+  consentDescription: [
     '当前聊天成员将看到你的精确位置，直到你停止共享或共享到期。',
     '之后加入的人、被你屏蔽或在隐私设置中排除的人看不到。如果你未满 18 岁，通常只有你的联系人、好友和监护人能看到。',
     '服务器仅保存最新位置，共享结束后即删除。他人仍可自行记录。',
@@ -39,7 +39,7 @@ export const zh: Strings = {
   openMap: '在 OpenStreetMap 中打开',
   shareForDistances: '共享实时位置后，可查看距离并接收靠近提醒。',
   tellNear: '靠近提醒',
-  tellNearSays: '双方都会收到提醒。',
+  tellNearDescription: '双方都会收到提醒。',
   never: '关闭',
   somebody: '有人',
   cameNear: (name, far, at) => `${name} 就在附近：${at} 时相距 ${far}`,

@@ -75,7 +75,7 @@ function PrivatePlacesEditor() {
   return (
     <Sheet title={strings.privatePlaces}>
       <div class="form scroll">
-        {strings.privateSays.map((text, i) => (
+        {strings.privateDescription.map((text, i) => (
           <p key={text} class={i ? 'small soft' : ''}>
             {text}
           </p>

@@ -4,93 +4,103 @@ export const en = {
   whoCanReach: 'Who can contact you',
   directOnly: 'People you have a private chat with',
   audiences: {
-    EVERYBODY: { name: 'Everyone', only: 'everyone', says: '' },
+    EVERYBODY: { name: 'Everyone', only: 'everyone', description: '' },
     ACQUAINTED: {
       name: 'People you chat with',
       only: 'only people you chat with',
-      says: 'People in your private chats and groups',
+      description: 'People in your private chats and groups',
     },
-    CONTACTS: { name: 'Contacts', only: 'only your contacts', says: 'People in your contacts' },
-    FRIENDS: { name: 'Friends', only: 'only friends', says: 'People on your friends list' },
-    NOBODY: { name: 'Nobody', only: 'nobody', says: '' },
+    CONTACTS: { name: 'Contacts', only: 'only your contacts', description: 'People in your contacts' },
+    FRIENDS: { name: 'Friends', only: 'only friends', description: 'People on your friends list' },
+    NOBODY: { name: 'Nobody', only: 'nobody', description: '' },
   },
   acts: {
     SEE_PROFILE: {
       name: 'Profile photo',
       hint: '',
-      says: 'Your name and username are always visible to everyone.',
+      description: 'Your name and username are always visible to everyone.',
     },
     SEE_PRESENCE: {
       name: 'Last seen',
       hint: 'If you hide yours, you’ll only see approximate times for others',
-      says: 'Who can see your status and when you’re online or last seen. Everyone else sees an approximate time.',
+      description:
+        'Who can see your status and when you’re online or last seen. Everyone else sees an approximate time.',
     },
-    SEE_BIO: { name: 'About', hint: '', says: 'By default, this matches your profile photo setting.' },
+    SEE_BIO: { name: 'About', hint: '', description: 'By default, this matches your profile photo setting.' },
     SEE_NUMBER: {
       name: 'Phone number',
       hint: '',
-      says: 'Only shown if you add your number to your profile.',
+      description: 'Only shown if you add your number to your profile.',
     },
     SEE_GENDER: {
       name: 'Gender',
       hint: '',
-      says: 'Only shown if you add your gender to your profile.',
+      description: 'Only shown if you add your gender to your profile.',
     },
-    SEE_FOLLOWS: { name: 'Followers', hint: '', says: 'Who can see your follower and following lists and counts.' },
+    SEE_FOLLOWS: {
+      name: 'Followers',
+      hint: '',
+      description: 'Who can see your follower and following lists and counts.',
+    },
     SEE_LIVE: {
       name: 'Live location',
       hint: 'Only in chats where you share it',
-      says: 'Your live location is only visible to people who were in the chat when you started sharing.',
+      description: 'Your live location is only visible to people who were in the chat when you started sharing.',
     },
     SEE_NEARBY: {
       name: 'Area in Nearby',
       hint: 'You won’t see people you hide from',
-      says: 'Applies while you’re visible in Nearby. “People you chat with” only includes private chats. You won’t see people you hide from.',
+      description:
+        'Applies while you’re visible in Nearby. “People you chat with” only includes private chats. You won’t see people you hide from.',
     },
     SHOW_TO_ASSISTANT: {
       name: 'Assistants and translation',
       hint: 'Others can’t use assistants, translation or transcription on your messages',
-      says: 'Who can translate or transcribe your messages, or share them and your first name with an assistant. A third party may process them.',
+      description:
+        'Who can translate or transcribe your messages, or share them and your first name with an assistant. A third party may process them.',
     },
     CREDIT: {
       name: 'Name on forwarded messages',
       hint: 'Your name is hidden when others forward your messages',
-      says: 'Who can include your name when forwarding your messages.',
+      description: 'Who can include your name when forwarding your messages.',
     },
     SEND_MESSAGE: {
       name: 'Message you',
       hint: 'Others can send a silent message request',
-      says: 'Who can start a chat with you. Existing chats aren’t affected.',
+      description: 'Who can start a chat with you. Existing chats aren’t affected.',
     },
     CALL: {
       name: 'Call you',
       hint: 'Calls from others don’t ring',
-      says: 'If anyone else calls, your devices don’t ring and the caller sees “No answer”.',
+      description: 'If anyone else calls, your devices don’t ring and the caller sees “No answer”.',
     },
     CALL_DIRECTLY: {
       name: 'Call you peer-to-peer',
       hint: 'Other calls hide your IP address',
-      says: 'Peer-to-peer calls can have better quality, but reveal your IP address to the other person. They’re used only if you both allow them. Group calls always go through the server.',
+      description:
+        'Peer-to-peer calls can have better quality, but reveal your IP address to the other person. They’re used only if you both allow them. Group calls always go through the server.',
     },
     INVITE: {
       name: 'Add you to groups',
       hint: 'Others can send you an invitation',
-      says: 'Groups and channels you’re already in aren’t affected.',
+      description: 'Groups and channels you’re already in aren’t affected.',
     },
     FOLLOW: {
       name: 'Follow you',
       hint: 'Others can send a follow request',
-      says: 'Followers can see your page. Existing followers aren’t affected.',
+      description: 'Followers can see your page. Existing followers aren’t affected.',
     },
     FIND_BY_NAME: {
       name: 'Find you by name',
       hint: 'Others don’t see you in the member directory',
-      says: 'This server has a member directory, which lists its users by name. Your username and invite link still work if you leave it.',
+      description:
+        'This server has a member directory, which lists its users by name. Your username and invite link still work if you leave it.',
     },
     FIND_BY_NUMBER: {
       name: 'Find you by phone number',
       hint: 'Others can’t find you by your number',
-      says: '“Contacts” includes your imported phone contacts. Others can’t tell that your number has an account.',
+      description:
+        '“Contacts” includes your imported phone contacts. Others can’t tell that your number has an account.',
     },
   },
   nobodyElse: 'Because of your age, others can’t send requests',
@@ -101,7 +111,7 @@ export const en = {
   addPeople: 'Add people',
   done: 'Done',
   readReceipts: 'Read receipts',
-  readReceiptsSays: 'If turned off, you won’t see other people’s read receipts either',
+  readReceiptsDescription: 'If turned off, you won’t see other people’s read receipts either',
 
   howYouLook: 'View profile as',
   stranger: 'Stranger',
@@ -114,7 +124,7 @@ export const en = {
   sendRequest: 'Send request',
   asMinor: 'only your contacts, because of your age',
   notFor: (name: string) => `not allowed for ${name}`,
-  blockedSays: (name: string) => `You blocked ${name}. They aren’t notified, but may notice.`,
+  blockedDescription: (name: string) => `You blocked ${name}. They aren’t notified, but may notice.`,
   needsConnection: 'You’re offline. This will load when you reconnect.',
 
   blocked: 'Blocked users',
@@ -154,9 +164,10 @@ export const en = {
     `You can send ${n === 1 ? '1 more message' : `${n} more messages`} before they accept.`,
   requestLimitReached: 'You can send more messages after your request is accepted.',
   accept: 'Accept',
-  deleteChatSays: 'This chat will be deleted from all your devices. The user stays blocked and won’t be notified.',
+  deleteChatDescription:
+    'This chat will be deleted from all your devices. The user stays blocked and won’t be notified.',
   declineAsk: (name: string) => `Decline request from ${name}?`,
-  declineSays:
+  declineDescription:
     'The request will be deleted and you won’t get their messages. They won’t be notified. To also stop invitations, block them.',
 
   addressBook: 'Import contacts',
@@ -164,7 +175,7 @@ export const en = {
     means:
       'Only names and phone numbers are uploaded, and numbers are stored as hashes. You’ll find people who allow it, and they won’t be notified. Numbers are also counted anonymously for invite suggestions.',
     file: 'Choose a file',
-    fileSays: 'Export a .vcf file from your phone or email app',
+    fileDescription: 'Export a .vcf file from your phone or email app',
     here: 'Choose from this device',
     empty: 'No phone numbers found. Choose a .vcf file.',
     tooLarge: 'This file is too large.',
@@ -183,7 +194,7 @@ export const en = {
     noneFound: 'No matches yet. Some people may join later, or can only be found by their own contacts.',
     forget: 'Delete imported contacts',
     forgetAsk: 'Delete imported contacts from the server?',
-    forgetSays: 'Imported people will be removed from your contacts, unless you renamed them.',
+    forgetDescription: 'Imported people will be removed from your contacts, unless you renamed them.',
   },
 
   choosePerson: 'Select a person',
@@ -223,10 +234,10 @@ export const en = {
   areFriends: 'You’re friends',
   endFriendship: 'Unfriend',
   endFriendshipAsk: (name: string) => `Unfriend ${name}?`,
-  endFriendshipSays: 'You’ll be removed from each other’s friends. Your chat is kept.',
+  endFriendshipDescription: 'You’ll be removed from each other’s friends. Your chat is kept.',
   starAndTags: 'Star and tags',
   starred: 'Starred',
-  starredSays: 'Shown at the top of your list',
+  starredDescription: 'Shown at the top of your list',
   tags: 'Tags',
   tagsSay: 'Stars and tags are only visible to you.',
   tagsFit: (tags: number, chars: number) => `Up to ${tags} tags, ${chars} characters each.`,
@@ -236,7 +247,7 @@ export const en = {
   askFriend: 'Add friend',
   wantsFriend: (name: string) => (name ? `${name} wants to be your friend` : 'wants to be your friend'),
   friendsSee: 'Friends can see more of your profile and contact you more easily.',
-  askSays: (name: string) =>
+  askDescription: (name: string) =>
     `Send ${name} a friend request. Friends can see more of your profile and contact you more easily.`,
   hasQuestions: (name: string) => `To add ${name} as a friend, answer the following:`,
   noNewFriends: (name: string) => `${name} isn’t accepting friend requests.`,
@@ -249,7 +260,7 @@ export const en = {
   askedToFollow: 'Follow request sent',
   yourPage: 'Your page',
   writeThere: 'Write a post',
-  yourPageSays: 'Visible to your followers',
+  yourPageDescription: 'Visible to your followers',
   followersTitle: 'Followers',
   followedTitle: 'Following',
   followedBy: (name: string) => `Followed by ${name}`,
@@ -259,11 +270,11 @@ export const en = {
   removeFollower: 'Remove',
   befriend: 'Friend requests',
   ways: {
-    AT_ONCE: { name: 'Accept all', says: 'Requests are accepted automatically' },
-    CONFIRM: { name: 'Require approval', says: '' },
-    REVIEW: { name: 'Review answers', says: 'Ask up to 3 questions, then approve or decline' },
-    ANSWER: { name: 'Require correct answers', says: 'Ask up to 3 questions, checked automatically' },
-    NEVER: { name: 'Don’t allow', says: '' },
+    AT_ONCE: { name: 'Accept all', description: 'Requests are accepted automatically' },
+    CONFIRM: { name: 'Require approval', description: '' },
+    REVIEW: { name: 'Review answers', description: 'Ask up to 3 questions, then approve or decline' },
+    ANSWER: { name: 'Require correct answers', description: 'Ask up to 3 questions, checked automatically' },
+    NEVER: { name: 'Don’t allow', description: '' },
   },
   question: (n: number) => `Question ${n}`,
   addImage: 'Add image',

@@ -1,13 +1,13 @@
 export const en = {
   whenAway: 'Get notified about new messages, even when Kith is closed.',
   here: 'Show notifications',
-  hereSays:
+  hereDescription:
     'You agree to delivery through your browser’s push service. It can see when notifications are sent, but can’t read them.',
   unsupported:
     'Notifications aren’t available in this browser. On iPhone or iPad, add Kith to your Home Screen and open it from there.',
   onlyWhileOpen: 'Notifications appear only while Kith is open in a tab.',
   sound: 'Message sound',
-  soundSays: 'Play a sound for new messages while Kith is open.',
+  soundDescription: 'Play a sound for new messages while Kith is open.',
   offer: 'Get notified about new messages',
   install: 'Tap Share, then Add to Home Screen, and open Kith from there.',
   turnOn: 'Turn on',
@@ -18,9 +18,9 @@ export const en = {
 
   allDevices: 'All devices',
   pause: 'Do not disturb',
-  pauseSays: 'Mute everything except security alerts.',
+  pauseDescription: 'Mute everything except security alerts.',
   quiet: 'Quiet hours',
-  quietSays: (zone: string) => `Mute notifications on a daily schedule. Time zone: ${zone}.`,
+  quietDescription: (zone: string) => `Mute notifications on a daily schedule. Time zone: ${zone}.`,
   from: 'From',
   until: 'Until',
 
@@ -40,11 +40,11 @@ export const en = {
     contacts: 'Contacts who join Kith',
   },
   mentions: 'Mentions',
-  mentionsSays: 'Even in muted chats.',
+  mentionsDescription: 'Even in muted chats.',
   never:
     'You won’t be notified about message requests or hidden chats. By default, large groups and channels notify you only about mentions.',
   everything: 'Notify me about all messages',
-  everythingSays: 'By default, large chats notify you only about mentions.',
+  everythingDescription: 'By default, large chats notify you only about mentions.',
 
   whatIsShown: 'Notification content',
   previews: {

@@ -3,11 +3,11 @@ import type { Strings } from './en.ts';
 export const zh: Strings = {
   whenAway: '即使关闭 Kith，也能收到新消息通知。',
   here: '显示通知',
-  hereSays: '开启即表示同意使用浏览器的推送服务。该服务可获知发送时间，但无法读取内容。',
+  hereDescription: '开启即表示同意使用浏览器的推送服务。该服务可获知发送时间，但无法读取内容。',
   unsupported: '此浏览器不支持通知。在 iPhone 或 iPad 上，请将 Kith 添加到主屏幕后打开。',
   onlyWhileOpen: '仅当 Kith 在标签页中打开时才会显示通知。',
   sound: '消息提示音',
-  soundSays: 'Kith 打开时，收到新消息会播放提示音。',
+  soundDescription: 'Kith 打开时，收到新消息会播放提示音。',
   offer: '接收新消息通知',
   install: '点按“共享”，再点按“添加到主屏幕”，然后从主屏幕打开 Kith。',
   turnOn: '开启',
@@ -18,9 +18,9 @@ export const zh: Strings = {
 
   allDevices: '所有设备',
   pause: '勿扰模式',
-  pauseSays: '仅接收安全提醒。',
+  pauseDescription: '仅接收安全提醒。',
   quiet: '免打扰时段',
-  quietSays: (zone) => `每天定时关闭通知。时区：${zone}。`,
+  quietDescription: (zone) => `每天定时关闭通知。时区：${zone}。`,
   from: '开始',
   until: '结束',
 
@@ -40,10 +40,10 @@ export const zh: Strings = {
     contacts: '联系人加入 Kith',
   },
   mentions: '@我的消息',
-  mentionsSays: '免打扰的聊天也会提醒。',
+  mentionsDescription: '免打扰的聊天也会提醒。',
   never: '消息请求和隐藏的聊天不会通知。大型群组和频道默认仅在有人@你时通知。',
   everything: '通知所有消息',
-  everythingSays: '人数较多时，默认仅在有人@你时通知。',
+  everythingDescription: '人数较多时，默认仅在有人@你时通知。',
 
   whatIsShown: '通知显示内容',
   previews: { PREVIEW_UNSPECIFIED: '发送者和内容', SENDER: '只显示发送者', NOTHING: '只提示有新消息' },

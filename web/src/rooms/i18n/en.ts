@@ -1,13 +1,13 @@
 export const en = {
   newRoom: 'New room',
-  roomSays:
+  roomDescription:
     'Anyone with the link can join. Messages aren’t saved, so people only see what’s sent while they’re in the room.',
   open: 'Create room',
   yours: 'Rooms you manage',
   notKept: 'Messages aren’t saved and disappear when you leave. Others can still copy them.',
   here: (n: string) => `${n} here now`,
   linkLeads: 'Join this room?',
-  linkLeadsSays: 'People in the room can see that you joined.',
+  linkLeadsDescription: 'People in the room can see that you joined.',
   comeIn: 'Join',
   entering: 'Joining…',
   gap: 'You were disconnected and may have missed messages.',
@@ -20,7 +20,7 @@ export const en = {
   link: 'Room link',
   announcement: 'Announcement',
   muteAll: 'Mute everyone',
-  muteAllSays: 'Only admins and speakers can send messages.',
+  muteAllDescription: 'Only admins and speakers can send messages.',
   allMuted: 'Only admins and speakers can send messages right now.',
   muted: 'An admin muted you.',
   mutedUntil: (time: string) => `An admin muted you until ${time}.`,
@@ -33,7 +33,7 @@ export const en = {
   lift: { ADMIN: 'Dismiss as admin', ALLOWED: 'Remove as speaker', MUTED: 'Unmute', BANNED: 'Unban' },
   makeAdmin: 'Invite as admin',
   makeOwner: 'Transfer ownership',
-  makeOwnerSays: 'If they accept, you’ll become an admin. You can’t undo this.',
+  makeOwnerDescription: 'If they accept, you’ll become an admin. You can’t undo this.',
   asked: 'Invited',
   takeOfferBack: 'Cancel invitation',
   offers: {
@@ -43,7 +43,7 @@ export const en = {
   accept: 'Accept',
   decline: 'Decline',
   dissolve: 'Delete room',
-  dissolveSays: 'Everyone will be removed and the link will stop working.',
+  dissolveDescription: 'Everyone will be removed and the link will stop working.',
   out: {
     full: 'This room is full',
     denied: 'You can’t join this room',

@@ -2,13 +2,13 @@ import type { Strings } from './en.ts';
 
 export const zh: Strings = {
   newRoom: '新建聊天室',
-  roomSays: '任何人都可通过链接加入。消息不会保存，仅在场成员可见。',
+  roomDescription: '任何人都可通过链接加入。消息不会保存，仅在场成员可见。',
   open: '创建聊天室',
   yours: '你管理的聊天室',
   notKept: '消息不会保存，离开后即清除，但其他人仍可复制。',
   here: (n) => `${n} 人在线`,
   linkLeads: '加入聊天室？',
-  linkLeadsSays: '其他成员可以看到你已加入。',
+  linkLeadsDescription: '其他成员可以看到你已加入。',
   comeIn: '加入',
   entering: '正在加入…',
   gap: '连接曾中断，期间的发言已无法查看。',
@@ -21,7 +21,7 @@ export const zh: Strings = {
   link: '聊天室链接',
   announcement: '公告',
   muteAll: '全员禁言',
-  muteAllSays: '只有管理员和经他们允许的人可以发言。',
+  muteAllDescription: '只有管理员和经他们允许的人可以发言。',
   allMuted: '现在只有管理员和经他们允许的人可以发言。',
   muted: '你已被管理员禁言。',
   mutedUntil: (time) => `你已被管理员禁言至 ${time}。`,
@@ -34,7 +34,7 @@ export const zh: Strings = {
   lift: { ADMIN: '撤销管理员', ALLOWED: '不再允许发言', MUTED: '解除禁言', BANNED: '解除封禁' },
   makeAdmin: '邀请担任管理员',
   makeOwner: '转让聊天室',
-  makeOwnerSays: '对方接受后，你将成为管理员，且无法自行撤销。',
+  makeOwnerDescription: '对方接受后，你将成为管理员，且无法自行撤销。',
   asked: '待答复',
   takeOfferBack: '撤回邀请',
   offers: {
@@ -44,7 +44,7 @@ export const zh: Strings = {
   accept: '接受',
   decline: '拒绝',
   dissolve: '解散聊天室',
-  dissolveSays: '所有人都将离开，链接也会失效。',
+  dissolveDescription: '所有人都将离开，链接也会失效。',
   out: {
     full: '聊天室已满',
     denied: '无法加入此聊天室',

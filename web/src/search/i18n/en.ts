@@ -33,12 +33,12 @@ export const en = {
   failed: 'Search failed.',
   tryOther: 'Try different keywords or fewer filters.',
   inOneChat: 'Search messages',
-  inOneChatSays: 'Enter a keyword, or filter by sender or type. Use "quotes" for an exact match.',
+  inOneChatDescription: 'Enter a keyword, or filter by sender or type. Use "quotes" for an exact match.',
 
   often: 'Frequent contacts',
   forget: (name: string) => `Don’t suggest ${name}`,
   suggest: 'Suggest frequent contacts',
-  suggestSays: 'Includes inline bots. Only you can see this list. Turning this off deletes it.',
+  suggestDescription: 'Includes inline bots. Only you can see this list. Turning this off deletes it.',
 };
 
 export type Strings = typeof en;

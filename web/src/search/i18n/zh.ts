@@ -24,10 +24,10 @@ export const zh: Strings = {
   failed: '搜索失败。',
   tryOther: '试试其他关键词，或减少筛选条件。',
   inOneChat: '搜索聊天记录',
-  inOneChatSays: '输入关键词，或选择发送者或类型。加上 "引号" 可以精确查找。',
+  inOneChatDescription: '输入关键词，或选择发送者或类型。加上 "引号" 可以精确查找。',
 
   often: '常用联系人',
   forget: (name) => `不再推荐${name}`,
   suggest: '推荐常用联系人',
-  suggestSays: '包括内联机器人。仅自己可见，关闭后将清空列表。',
+  suggestDescription: '包括内联机器人。仅自己可见，关闭后将清空列表。',
 };

@@ -4,7 +4,7 @@ export const en = {
   choose: 'Choose a location',
   town: 'City or coordinates',
   towns: 'Cities',
-  says: 'Your search stays on this device. City data from GeoNames.',
+  description: 'Your search stays on this device. City data from GeoNames.',
   chooseFirst: 'Choose a location from the list, or clear this field.',
   none: 'No results. Try a larger city nearby, or enter coordinates like 48.86, 2.35.',
 };

@@ -1,14 +1,16 @@
 export const en = {
   text: {
     title: 'Translate messages',
-    says: 'Messages you translate are sent to a translation service. If you translate a whole chat, each message you view is sent.',
+    description:
+      'Messages you translate are sent to a translation service. If you translate a whole chat, each message you view is sent.',
     mind: 'Any names in the text are sent too. Translations are visible only to you and may be inaccurate. Another service may check them for harmful content. You can turn this off in Settings.',
     working: 'Translating',
     empty: 'Nothing to translate.',
   },
   voice: {
     title: 'Transcribe audio',
-    says: 'The audio of voice messages and videos you select (up to 5 minutes long) is sent to a transcription service.',
+    description:
+      'The audio of voice messages and videos you select (up to 5 minutes long) is sent to a transcription service.',
     mind: 'Speakers may be identifiable by voice. Transcripts are visible only to you and may be inaccurate. You can turn this off in Settings.',
     working: 'Transcribing',
     empty: 'No speech detected.',

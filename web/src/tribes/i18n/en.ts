@@ -44,7 +44,7 @@ export const en = {
     INVITED: 'invite only',
   },
   visibilities: { PUBLIC: 'Public', LISTED: 'Private', HIDDEN: 'Hidden' },
-  visibilitySays: {
+  visibilityDescription: {
     VISIBILITY_UNSPECIFIED: '',
     PUBLIC: 'Anyone can see the tribe and its public posts. They may also appear on the web.',
     LISTED: 'Anyone can find the tribe. Only members can see posts.',
@@ -56,7 +56,7 @@ export const en = {
   invite: 'Invite',
   joined: 'Joined',
   askToJoin: 'Request to join',
-  askToJoinSays: 'A moderator will review your request.',
+  askToJoinDescription: 'A moderator will review your request.',
   yourAnswer: 'Your answer',
   fewWords: 'Message (optional)',
   requested: 'Join request sent. A moderator will review it.',
@@ -70,14 +70,14 @@ export const en = {
     `This tribe was deleted. It’s read-only until ${when}, when its posts will be erased and its chats closed.`,
   restore: 'Restore',
   notHere: 'This tribe isn’t available',
-  notHereSays: 'It may be hidden or deleted, or the link may be broken. Ask a member for an invite.',
+  notHereDescription: 'It may be hidden or deleted, or the link may be broken. Ask a member for an invite.',
   leave: 'Leave tribe',
   hideTribe: 'Hide from my lists',
   leaveAsk: 'Leave this tribe?',
-  leaveSays: 'You’ll also leave its chats. Your posts and messages won’t be deleted.',
+  leaveDescription: 'You’ll also leave its chats. Your posts and messages won’t be deleted.',
   dissolve: 'Delete tribe',
   dissolveAsk: 'Delete this tribe?',
-  dissolveSays:
+  dissolveDescription:
     'The tribe will be read-only for a few days, during which you can restore it. Then its posts and comments are permanently deleted and its chats are closed. Members keep their chat history.',
   yourMembership: 'Your membership',
   records: {
@@ -95,11 +95,11 @@ export const en = {
   newChat: 'New chat',
   detach: 'Remove from tribe',
   detachAsk: (name: string) => `Remove ${name} from the tribe?`,
-  detachSays: 'It will become a regular invite-only group.',
+  detachDescription: 'It will become a regular invite-only group.',
 
   // Creating and editing a tribe
   editTribe: 'Edit tribe',
-  editTribeSays: 'Name, cover, rules and who can join',
+  editTribeDescription: 'Name, cover, rules and who can join',
   addCover: 'Add cover',
   changeCover: 'Change cover',
   removeCover: 'Remove cover',
@@ -110,7 +110,8 @@ export const en = {
   howToJoin: 'How to join',
   questionField: 'Membership question',
   home: 'Location',
-  homeSays: 'An area about 7 km wide around you or a city you enter. Shown on the map to anyone who can see the tribe.',
+  homeDescription:
+    'An area about 7 km wide around you or a city you enter. Shown on the map to anyone who can see the tribe.',
   noFix: 'Couldn’t get your location.',
 
   // Posts
@@ -147,9 +148,9 @@ export const en = {
   closeComments: 'Turn off comments',
   openComments: 'Turn on comments',
   deletePost: 'Delete this post?',
-  deletePostSays: 'The post and its comments will be deleted for everyone. This can’t be undone.',
+  deletePostDescription: 'The post and its comments will be deleted for everyone. This can’t be undone.',
   notForYou: 'This post isn’t available',
-  notForYouSays: 'It was deleted, or you don’t have access.',
+  notForYouDescription: 'It was deleted, or you don’t have access.',
   backToPosts: 'Back to posts',
 
   // Post editor
@@ -197,7 +198,7 @@ export const en = {
   newAlbum: 'New album',
   nobodyNow: 'Currently no one.',
   changeReaders: 'Edit audience',
-  changeReadersSays: 'Also applies to comments and anywhere the post was shared.',
+  changeReadersDescription: 'Also applies to comments and anywhere the post was shared.',
   onlyFewer: 'Once a post has comments, you can only narrow its audience. This can’t be undone.',
 
   // Comments
@@ -222,7 +223,7 @@ export const en = {
   editComment: 'Edit comment',
   commentMenu: 'Comment options',
   deleteComment: 'Delete this comment?',
-  deleteCommentSays: 'It will be deleted for everyone. Replies will remain.',
+  deleteCommentDescription: 'It will be deleted for everyone. Replies will remain.',
 
   // Reports
   reportTribe: 'Report tribe',
@@ -247,7 +248,7 @@ export const en = {
 
   // Personal lists
   noActivity: 'No activity yet',
-  noActivitySays: 'Comments, replies, mentions and event updates will appear here.',
+  noActivityDescription: 'Comments, replies, mentions and event updates will appear here.',
   why: {
     WHY_UNSPECIFIED: '',
     COMMENTED: 'Comments on your post',
@@ -267,17 +268,17 @@ export const en = {
   markAllRead: 'Mark all as read',
   formerTribe: 'A tribe you were in',
   noFavourites: 'No favorites yet',
-  noFavouritesSays: 'Star a post to save it here. Only you can see this list.',
+  noFavouritesDescription: 'Star a post to save it here. Only you can see this list.',
   folder: 'Folder',
   toFolder: 'Move to folder',
   keepRecords: 'Save viewing history',
-  keepRecordsSays:
+  keepRecordsDescription:
     'Only you can see which posts and tribes you viewed. This is used for recommendations only if you allow it.',
   nothingSeen: 'No viewing history',
   forgetOne: 'Remove from history',
   forgetAll: 'Clear history',
   forgetAllAsk: 'Clear viewing history?',
-  forgetAllSays: 'It will be cleared on all your devices. Favorites aren’t affected.',
+  forgetAllDescription: 'It will be cleared on all your devices. Favorites aren’t affected.',
 };
 
 export type Strings = typeof en;

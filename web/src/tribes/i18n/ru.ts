@@ -38,7 +38,7 @@ export const ru: Strings = {
   },
   joinedBy: { JOIN_RULE_UNSPECIFIED: '', OPEN: 'вход свободный', BY_REQUEST: 'по заявке', INVITED: 'по приглашению' },
   visibilities: { PUBLIC: 'Открытое', LISTED: 'Закрытое', HIDDEN: 'Скрытое' },
-  visibilitySays: {
+  visibilityDescription: {
     VISIBILITY_UNSPECIFIED: '',
     PUBLIC: 'Описание и открытые записи видны всем и могут быть доступны в интернете',
     LISTED: 'Описание видно всем, а записи — только участникам',
@@ -50,7 +50,7 @@ export const ru: Strings = {
   invite: 'Пригласить',
   joined: 'Вы участник',
   askToJoin: 'Подать заявку',
-  askToJoinSays: 'Заявку рассмотрят модераторы.',
+  askToJoinDescription: 'Заявку рассмотрят модераторы.',
   yourAnswer: 'Ваш ответ',
   fewWords: 'Сообщение (необязательно)',
   requested: 'Заявка отправлена. Её рассмотрят модераторы.',
@@ -63,14 +63,14 @@ export const ru: Strings = {
   endsAt: (when) => `Племя удалено и доступно только для чтения. Удаление записей и закрытие чатов: ${when}.`,
   restore: 'Восстановить',
   notHere: 'Племя недоступно',
-  notHereSays: 'Оно скрыто или удалено, либо ссылка неверна. Попросите приглашение у участника.',
+  notHereDescription: 'Оно скрыто или удалено, либо ссылка неверна. Попросите приглашение у участника.',
   leave: 'Покинуть племя',
   hideTribe: 'Скрыть из моих списков',
   leaveAsk: 'Покинуть племя?',
-  leaveSays: 'Вы также покинете его чаты. Ваши записи и сообщения сохранятся.',
+  leaveDescription: 'Вы также покинете его чаты. Ваши записи и сообщения сохранятся.',
   dissolve: 'Удалить племя',
   dissolveAsk: 'Удалить племя?',
-  dissolveSays:
+  dissolveDescription:
     'Несколько дней племя можно будет читать и восстановить. Затем записи и комментарии удалятся навсегда. Чаты закроются, но переписка останется у участников.',
   yourMembership: 'Ваше участие',
   records: {
@@ -88,11 +88,11 @@ export const ru: Strings = {
   newChat: 'Новый чат',
   detach: 'Убрать из племени',
   detachAsk: (name) => `Убрать «${name}» из племени?`,
-  detachSays: 'Чат станет обычной группой со входом по приглашению.',
+  detachDescription: 'Чат станет обычной группой со входом по приглашению.',
 
   // Creating and editing a tribe
   editTribe: 'Изменить племя',
-  editTribeSays: 'Название, обложка, правила и порядок вступления',
+  editTribeDescription: 'Название, обложка, правила и порядок вступления',
   addCover: 'Добавить обложку',
   changeCover: 'Сменить обложку',
   removeCover: 'Убрать обложку',
@@ -103,7 +103,7 @@ export const ru: Strings = {
   howToJoin: 'Вступление',
   questionField: 'Вопрос при вступлении',
   home: 'Район',
-  homeSays: 'Около 7 км в ширину, рядом с вами или в указанном городе. Виден на карте всем, кому видно племя',
+  homeDescription: 'Около 7 км в ширину, рядом с вами или в указанном городе. Виден на карте всем, кому видно племя',
   noFix: 'Не удалось определить геопозицию.',
 
   // Posts
@@ -140,9 +140,9 @@ export const ru: Strings = {
   closeComments: 'Отключить комментарии',
   openComments: 'Включить комментарии',
   deletePost: 'Удалить запись?',
-  deletePostSays: 'Запись и комментарии будут удалены для всех. Это нельзя отменить.',
+  deletePostDescription: 'Запись и комментарии будут удалены для всех. Это нельзя отменить.',
   notForYou: 'Запись недоступна',
-  notForYouSays: 'Она удалена или скрыта от вас.',
+  notForYouDescription: 'Она удалена или скрыта от вас.',
   backToPosts: 'Назад к записям',
 
   // Post editor
@@ -190,7 +190,7 @@ export const ru: Strings = {
   newAlbum: 'Новый альбом',
   nobodyNow: 'Пока никого.',
   changeReaders: 'Изменить видимость',
-  changeReadersSays: 'Действует и на комментарии, и на ссылки на запись.',
+  changeReadersDescription: 'Действует и на комментарии, и на ссылки на запись.',
   onlyFewer: 'У записи с комментариями круг читателей можно только сузить, и отменить это нельзя.',
 
   // Comments
@@ -215,7 +215,7 @@ export const ru: Strings = {
   editComment: 'Изменить комментарий',
   commentMenu: 'Действия с комментарием',
   deleteComment: 'Удалить комментарий?',
-  deleteCommentSays: 'Он будет удалён для всех. Ответы останутся.',
+  deleteCommentDescription: 'Он будет удалён для всех. Ответы останутся.',
 
   // Reports
   reportTribe: 'Пожаловаться на племя',
@@ -240,7 +240,7 @@ export const ru: Strings = {
 
   // Personal lists
   noActivity: 'Ничего нового',
-  noActivitySays: 'Здесь появятся комментарии, ответы, упоминания и новости мероприятий.',
+  noActivityDescription: 'Здесь появятся комментарии, ответы, упоминания и новости мероприятий.',
   why: {
     WHY_UNSPECIFIED: '',
     COMMENTED: 'Комментарии к вашей записи',
@@ -260,15 +260,15 @@ export const ru: Strings = {
   markAllRead: 'Прочитать все',
   formerTribe: 'Племя, в котором вы состояли',
   noFavourites: 'В избранном пусто',
-  noFavouritesSays: 'Нажмите на звёздочку под записью, чтобы сохранить её. Список виден только вам.',
+  noFavouritesDescription: 'Нажмите на звёздочку под записью, чтобы сохранить её. Список виден только вам.',
   folder: 'Папка',
   toFolder: 'Переместить в папку',
   keepRecords: 'Сохранять историю',
-  keepRecordsSays:
+  keepRecordsDescription:
     'Просмотренные записи и племена. История видна только вам и влияет на рекомендации лишь с вашего согласия',
   nothingSeen: 'История пуста',
   forgetOne: 'Убрать из истории',
   forgetAll: 'Очистить историю',
   forgetAllAsk: 'Очистить историю?',
-  forgetAllSays: 'Она будет удалена на всех ваших устройствах. Избранное останется.',
+  forgetAllDescription: 'Она будет удалена на всех ваших устройствах. Избранное останется.',
 };

@@ -38,7 +38,7 @@ export const zh: Strings = {
   },
   joinedBy: { JOIN_RULE_UNSPECIFIED: '', OPEN: '任何人可加入', BY_REQUEST: '需申请', INVITED: '仅限邀请' },
   visibilities: { PUBLIC: '公开', LISTED: '半公开', HIDDEN: '隐藏' },
-  visibilitySays: {
+  visibilityDescription: {
     VISIBILITY_UNSPECIFIED: '',
     PUBLIC: '简介和公开帖子所有人可见，也可能全网公开',
     LISTED: '简介所有人可见，帖子仅成员可见',
@@ -50,7 +50,7 @@ export const zh: Strings = {
   invite: '邀请',
   joined: '已加入',
   askToJoin: '申请加入',
-  askToJoinSays: '加入需经管理员审核。',
+  askToJoinDescription: '加入需经管理员审核。',
   yourAnswer: '你的回答',
   fewWords: '申请留言（选填）',
   requested: '申请已提交，等待管理员审核。',
@@ -63,14 +63,14 @@ export const zh: Strings = {
   endsAt: (when) => `此部落已解散。${when} 之前仍可阅读，之后帖子将被删除，群聊将被关闭。`,
   restore: '恢复',
   notHere: '无法查看此部落',
-  notHereSays: '部落已隐藏、已解散或链接有误。可请成员邀请你。',
+  notHereDescription: '部落已隐藏、已解散或链接有误。可请成员邀请你。',
   leave: '退出部落',
   hideTribe: '从我的列表中隐藏',
   leaveAsk: '退出此部落？',
-  leaveSays: '将同时退出部落群聊，已发布的内容会保留。',
+  leaveDescription: '将同时退出部落群聊，已发布的内容会保留。',
   dissolve: '解散部落',
   dissolveAsk: '解散此部落？',
-  dissolveSays: '解散后几天内仍可查看和恢复。之后帖子和评论将永久删除，群聊将关闭，成员的聊天记录会保留。',
+  dissolveDescription: '解散后几天内仍可查看和恢复。之后帖子和评论将永久删除，群聊将关闭，成员的聊天记录会保留。',
   yourMembership: '你的进出记录',
   records: {
     WHAT_UNSPECIFIED: '',
@@ -87,11 +87,11 @@ export const zh: Strings = {
   newChat: '新建群聊',
   detach: '移出部落',
   detachAsk: (name) => `将“${name}”移出部落？`,
-  detachSays: '将变为普通群组，仅限受邀加入。',
+  detachDescription: '将变为普通群组，仅限受邀加入。',
 
   // Creating and editing a tribe
   editTribe: '编辑部落',
-  editTribeSays: '名称、封面、规则和加入方式',
+  editTribeDescription: '名称、封面、规则和加入方式',
   addCover: '添加封面',
   changeCover: '更换封面',
   removeCover: '移除封面',
@@ -102,7 +102,7 @@ export const zh: Strings = {
   howToJoin: '加入方式',
   questionField: '加入问题',
   home: '所在区域',
-  homeSays: '当前位置或所选城市周边，宽约 7 公里。能看到部落的人均可在地图上查看',
+  homeDescription: '当前位置或所选城市周边，宽约 7 公里。能看到部落的人均可在地图上查看',
   noFix: '无法获取你的位置。',
 
   // Posts
@@ -139,9 +139,9 @@ export const zh: Strings = {
   closeComments: '关闭评论',
   openComments: '开启评论',
   deletePost: '删除这篇帖子？',
-  deletePostSays: '将为所有人删除帖子及评论，且无法撤销。',
+  deletePostDescription: '将为所有人删除帖子及评论，且无法撤销。',
   notForYou: '无法查看此帖子',
-  notForYouSays: '帖子已删除或你无权查看。',
+  notForYouDescription: '帖子已删除或你无权查看。',
   backToPosts: '返回帖子列表',
 
   // Post editor
@@ -188,7 +188,7 @@ export const zh: Strings = {
   newAlbum: '新建相册',
   nobodyNow: '目前无人可见。',
   changeReaders: '更改可见范围',
-  changeReadersSays: '同时适用于评论和已分享的链接。',
+  changeReadersDescription: '同时适用于评论和已分享的链接。',
   onlyFewer: '已有评论的帖子只能缩小可见范围，且无法撤销。',
 
   // Comments
@@ -213,7 +213,7 @@ export const zh: Strings = {
   editComment: '编辑评论',
   commentMenu: '评论选项',
   deleteComment: '删除这条评论？',
-  deleteCommentSays: '将为所有人删除此评论，回复会保留。',
+  deleteCommentDescription: '将为所有人删除此评论，回复会保留。',
 
   // Reports
   reportTribe: '举报此部落',
@@ -238,7 +238,7 @@ export const zh: Strings = {
 
   // Personal lists
   noActivity: '暂无互动',
-  noActivitySays: '评论、回复、提及和活动通知会显示在这里。',
+  noActivityDescription: '评论、回复、提及和活动通知会显示在这里。',
   why: {
     WHY_UNSPECIFIED: '',
     COMMENTED: '你的帖子有新评论',
@@ -258,14 +258,14 @@ export const zh: Strings = {
   markAllRead: '全部标为已读',
   formerTribe: '你曾加入的部落',
   noFavourites: '还没有收藏',
-  noFavouritesSays: '点帖子下方的星标即可收藏。只有你能看到此列表。',
+  noFavouritesDescription: '点帖子下方的星标即可收藏。只有你能看到此列表。',
   folder: '收藏夹',
   toFolder: '移至收藏夹',
   keepRecords: '保留浏览记录',
-  keepRecordsSays: '记录你打开过的帖子和部落。只有你能看到，仅在你同意后用于推荐',
+  keepRecordsDescription: '记录你打开过的帖子和部落。只有你能看到，仅在你同意后用于推荐',
   nothingSeen: '暂无浏览记录',
   forgetOne: '删除这条记录',
   forgetAll: '清空记录',
   forgetAllAsk: '清空浏览记录？',
-  forgetAllSays: '记录将在你的所有设备上删除，收藏不受影响。',
+  forgetAllDescription: '记录将在你的所有设备上删除，收藏不受影响。',
 };

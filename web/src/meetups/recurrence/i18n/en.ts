@@ -20,7 +20,7 @@ export const en = {
   repeatsHint: 'Options depend on the start date',
   interval: 'How often',
   times: 'Number of dates',
-  timesSays: 'Each date has its own guest list',
+  timesDescription: 'Each date has its own guest list',
 };
 
 export type Strings = typeof en;

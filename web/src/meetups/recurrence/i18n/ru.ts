@@ -34,5 +34,5 @@ export const ru: Strings = {
   repeatsHint: 'Варианты зависят от даты начала',
   interval: 'Как часто',
   times: 'Сколько раз',
-  timesSays: 'На каждую дату отдельная запись',
+  timesDescription: 'На каждую дату отдельная запись',
 };

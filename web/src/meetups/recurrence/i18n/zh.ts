@@ -15,5 +15,5 @@ export const zh: Strings = {
   repeatsHint: '选项取决于开始日期',
   interval: '频率',
   times: '场次数',
-  timesSays: '每场名额单独计算',
+  timesDescription: '每场名额单独计算',
 };
