@@ -7,19 +7,53 @@ import type { Rolldown } from 'vite';
  * The directories of src in each file. A file also gets the modules that it imports, unless an earlier file has
  * them, so it depends only on earlier files.
  */
-const areas = {
-  session: 'offline.ts|api|push/alerts.ts|push/offer.tsx',
-  'sign-in': 'accounts/sign-in.tsx|legal/onboarding.tsx|start',
-  chat: 'messages|dialogs|files|cards|stickers|search|folders|inline|translate|sponsored|service|components|store|ui',
-  encryption: 'encryption',
-  calls: 'calls',
-  groups: 'conversation|groups|public|rooms|bots',
-  settings: 'settings|profiles|accounts|people|legal|push|premium|payments|import|diagnostics',
-  assistant: 'assistant|catchup',
-  nearby: 'nearby|location|map|towns',
-  tribes: 'tribes|feed|albums|meetups',
-  cases: 'cases|help|sanctions|rights|staff|audit|account-cases',
-  portal: 'portal',
+const chunks = {
+  session: ['offline.ts', 'api', 'messaging/push/alerts.ts', 'messaging/push/offer.tsx'],
+  'sign-in': ['identity/accounts/sign-in.tsx', 'identity/legal/onboarding.tsx', 'users/start'],
+  chat: [
+    'messaging/messages',
+    'chats/dialogs',
+    'messaging/files',
+    'messaging/cards',
+    'messaging/stickers',
+    'messaging/search',
+    'chats/folders',
+    'automation/inline',
+    'automation/translate',
+    'billing/sponsored',
+    'moderation/service',
+    'components',
+    'store',
+    'ui',
+  ],
+  encryption: ['e2ee/encryption'],
+  calls: ['messaging/calls'],
+  groups: ['app/conversation', 'chats/groups', 'chats/public', 'chats/rooms', 'automation/bots'],
+  settings: [
+    'app/settings',
+    'users/profiles',
+    'identity/accounts',
+    'users/people',
+    'identity/legal',
+    'messaging/push',
+    'billing/premium',
+    'billing/payments',
+    'identity/import',
+    'identity/diagnostics',
+  ],
+  assistant: ['automation/assistant', 'messaging/catchup'],
+  nearby: ['location/nearby', 'location/live', 'location/map', 'location/towns'],
+  tribes: ['community/tribes', 'community/feed', 'community/albums', 'community/meetups'],
+  cases: [
+    'moderation/cases',
+    'moderation/help',
+    'moderation/sanctions',
+    'moderation/rights',
+    'moderation/staff',
+    'moderation/audit',
+    'moderation/account-cases',
+  ],
+  portal: ['platform/portal'],
 };
 
 /** Large libraries and data. Each stays in a file of its own, with the modules that import it statically. */
@@ -36,9 +70,9 @@ function importsLarge(id: string, context: Rolldown.ChunkingContext, visited = n
 /** groups is the value of Rolldown's codeSplitting.groups. */
 export const groups: Rolldown.CodeSplittingGroup[] = [
   { name: 'first', tags: ['$initial'] },
-  ...Object.entries(areas).map(([area, directories]) => ({
-    debugName: area,
-    test: new RegExp(`/web/src/(${directories})(/|$)`),
-    name: (id: string, context: Rolldown.ChunkingContext) => (importsLarge(id, context) ? null : area),
+  ...Object.entries(chunks).map(([chunk, directories]) => ({
+    debugName: chunk,
+    test: new RegExp(`/web/src/(${directories.join('|')})(/|$)`),
+    name: (id: string, context: Rolldown.ChunkingContext) => (importsLarge(id, context) ? null : chunk),
   })),
 ];

@@ -12,13 +12,15 @@ var classRulePattern = regexp.MustCompile(`(?m)(?:^|[{}])\s*\.([\w-]+)(?::\S+)? 
 
 // A stylesheet is loaded with its screen, and stays. So a name that two have breaks one screen only after the other was open.
 func TestStyles_ClassNamesAreUnique(t *testing.T) {
-	sheets, err := filepath.Glob("src/*/*.css")
+	sheets, err := filepath.Glob("src/*/*/*.css")
 	if len(sheets) == 0 {
 		t.Fatalf("there are no stylesheets (%v)", err)
 	}
+	shared, _ := filepath.Glob("src/components/*.css")
+	sheets = append(sheets, shared...)
 	owners := map[string]string{}
 	for _, sheet := range sheets {
-		if folder := filepath.Dir(sheet); folder == "src/ui" || folder == "src/console" { // The first is for all, the second a page of its own.
+		if filepath.Dir(sheet) == "src/platform/console" { // The console is a separate page.
 			continue
 		}
 		text, err := os.ReadFile(sheet)

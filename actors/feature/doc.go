@@ -241,7 +241,7 @@
 //     ./internal/config -rewrite` adds it to docs/policy.md. Any other limit is a constant,
 //     documented with its unit and reason.
 //   - To raise a per-user limit for premium users, set Premium: true, read it with user.Limit, and
-//     name it in web/src/premium/i18n.
+//     name it in web/src/billing/premium/i18n.
 //   - Strings are always valid UTF-8, but you must limit their length.
 //   - A conversation can have 100,000 members. Process them in batches, with Continue. The log of a
 //     large conversation has no join events.

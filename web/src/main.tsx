@@ -8,14 +8,14 @@ import './store/credentials.ts';
 import { closeCode, connected } from './api/socket.ts';
 import { adoptSession, inPortal, replacesSession, session, consumeSignInLink } from './api/session.ts';
 import { callsLoaded } from './components/loaders/calls.ts';
-import { staffRoles, unreadCases } from './cases/state.ts';
+import { staffRoles, unreadCases } from './moderation/cases/state.ts';
 import { reminderDue } from './components/loaders/catchup.ts';
-import { startDiagnostics } from './diagnostics/entry.ts';
+import { startDiagnostics } from './identity/diagnostics/entry.ts';
 import { ignoreImeKeys } from './ui/ime.ts';
 import { handleShortcut } from './shortcuts.ts';
-import { Chats } from './dialogs/list.tsx';
+import { Chats } from './chats/dialogs/list.tsx';
 import { invitations } from './store/invitations.ts';
-import { ownShares } from './location/state.ts';
+import { ownShares } from './location/live/state.ts';
 import { PersonAvatar } from './ui/avatar.tsx';
 import { listenForLongPress } from './ui/long-press.ts';
 import { Icon, Logo } from './ui/icons.tsx';
@@ -26,18 +26,18 @@ import { unlockAudio } from './ui/tones.ts';
 import { ownSanctions } from './store/sanctions.ts';
 import { StatusBanner, Toast } from './components/banner.tsx';
 import { guardFirstClick } from './ui/clickjacking.ts';
-import { Conversation } from './conversation/conversation.tsx';
+import { Conversation } from './app/conversation/conversation.tsx';
 import { nearby, nearbyEnabled } from './store/nearby.ts';
 import './store/requesters.ts';
 import { followRequests } from './store/follows.ts';
 import { unreadPersonNotices } from './store/person-notices.ts';
 import { incomingFriendRequests } from './store/pending-friends.ts';
 import './ui/appearance.ts';
-import './legal/export-state.ts';
+import './identity/legal/export-state.ts';
 import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toStaff, toTribe } from './route.ts';
 import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
-import { startSession } from './accounts/start-session.ts';
+import { startSession } from './identity/accounts/start-session.ts';
 import { language, formatNumber, preferredLanguage, setLanguage, t } from './i18n/index.ts';
 import { unreadNotices } from './store/tribe-activity.ts';
 
@@ -52,16 +52,20 @@ function App() {
     document.querySelector<HTMLLinkElement>('link[rel=icon]')!.href = `/art/kith${unread.value ? '-unread' : ''}.svg`;
   }, [unread.value]);
   if (!me.value || (closeCode.value && !connected.value))
-    return <Lazy load={() => import('./accounts/sign-in.tsx')} name="SignIn" />;
+    return <Lazy load={() => import('./identity/accounts/sign-in.tsx')} name="SignIn" />;
   return (
     <>
       <StatusBanner />
-      {callsLoaded.value && <Lazy load={() => import('./calls/ui/host.tsx')} name="CallHost" quiet />}
-      {ownSanctions.value[0] && <Lazy load={() => import('./sanctions/notice.tsx')} name="SanctionNotice" quiet />}
+      {callsLoaded.value && <Lazy load={() => import('./messaging/calls/ui/host.tsx')} name="CallHost" quiet />}
+      {ownSanctions.value[0] && (
+        <Lazy load={() => import('./moderation/sanctions/notice.tsx')} name="SanctionNotice" quiet />
+      )}
       {ownShares.value.live?.length ? (
-        <Lazy load={() => import('./location/banner.tsx')} name="LiveBanner" quiet />
+        <Lazy load={() => import('./location/live/banner.tsx')} name="LiveBanner" quiet />
       ) : null}
-      {reminderDue.value && <Lazy load={() => import('./catchup/reminders.tsx')} name="ReminderBanner" quiet />}
+      {reminderDue.value && (
+        <Lazy load={() => import('./messaging/catchup/reminders.tsx')} name="ReminderBanner" quiet />
+      )}
       <div
         class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide assistant-section' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || at.at === 'public' || at.at === 'invite' || ('page' in at && at.page) || ('who' in at && at.who) ? ' detail-open' : ''}`}
         key={language.value}
@@ -69,17 +73,17 @@ function App() {
         <NavRail />
         <main>
           {at.at === 'settings' ? (
-            <Lazy load={() => import('./settings/settings.tsx')} name="Settings" />
+            <Lazy load={() => import('./app/settings/settings.tsx')} name="Settings" />
           ) : at.at === 'staff' ? (
-            <Lazy load={() => import('./staff/area.tsx')} name="StaffArea" props={at} />
+            <Lazy load={() => import('./moderation/staff/area.tsx')} name="StaffArea" props={at} />
           ) : at.at === 'people' ? (
-            <Lazy load={() => import('./people/people.tsx')} name="People" />
+            <Lazy load={() => import('./users/people/people.tsx')} name="People" />
           ) : at.at === 'tribes' ? (
-            <Lazy load={() => import('./tribes/tribes.tsx')} name="Tribes" />
+            <Lazy load={() => import('./community/tribes/tribes.tsx')} name="Tribes" />
           ) : at.at === 'ask' ? (
-            <Lazy load={() => import('./assistant/section.tsx')} name="AskSection" />
+            <Lazy load={() => import('./automation/assistant/section.tsx')} name="AskSection" />
           ) : near ? (
-            <Lazy load={() => import('./nearby/nearby.tsx')} name="Nearby" />
+            <Lazy load={() => import('./location/nearby/nearby.tsx')} name="Nearby" />
           ) : (
             <>
               <Chats />
@@ -91,10 +95,20 @@ function App() {
       <Menu />
       <SheetHost />
       {at.at === 'chats' && at.stickers && (
-        <Lazy load={() => import('./stickers/pack.tsx')} name="StickerPackLink" props={{ id: at.stickers }} quiet />
+        <Lazy
+          load={() => import('./messaging/stickers/pack.tsx')}
+          name="StickerPackLink"
+          props={{ id: at.stickers }}
+          quiet
+        />
       )}
       {at.at === 'chats' && at.scanned && (
-        <Lazy load={() => import('./encryption/links.tsx')} name="EncryptionLink" props={{ path: at.scanned }} quiet />
+        <Lazy
+          load={() => import('./e2ee/encryption/links.tsx')}
+          name="EncryptionLink"
+          props={{ path: at.scanned }}
+          quiet
+        />
       )}
       <Toast />
     </>
@@ -181,17 +195,18 @@ function NavRail() {
 
 function Chat() {
   const at = route.value;
-  if (at.at === 'public') return <Lazy load={() => import('./public/directory.tsx')} name="PublicRoute" props={at} />;
+  if (at.at === 'public')
+    return <Lazy load={() => import('./chats/public/directory.tsx')} name="PublicRoute" props={at} />;
   if (at.at === 'invite')
-    return <Lazy key={at.link} load={() => import('./start/invite.tsx')} name="InviteScreen" props={at} />;
+    return <Lazy key={at.link} load={() => import('./users/start/invite.tsx')} name="InviteScreen" props={at} />;
   if (at.at === 'chat' && at.room)
-    return <Lazy load={() => import('./rooms/room.tsx')} name="Room" props={{ conversation: at.conversation }} />;
+    return <Lazy load={() => import('./chats/rooms/room.tsx')} name="Room" props={{ conversation: at.conversation }} />;
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);
   if (at.at === 'chat' && !dialog && at.conversation > 0)
     return (
       <Lazy
         key={at.conversation}
-        load={() => import('./groups/join.tsx')}
+        load={() => import('./chats/groups/join.tsx')}
         name="JoinScreen"
         props={{ conversation: at.conversation, link: at.link }}
       />
@@ -208,18 +223,25 @@ function Chat() {
       </section>
     );
   if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || (dialog.info?.page_of && !at.details && !at.files)))
-    return <Lazy load={() => import('./tribes/page.tsx')} name="PageInChats" props={{ dialog, seq: at.seq }} />;
+    return (
+      <Lazy load={() => import('./community/tribes/page.tsx')} name="PageInChats" props={{ dialog, seq: at.seq }} />
+    );
   if (at.at === 'chat' && at.details)
-    return <Lazy load={() => import('./conversation/details.tsx')} name="Details" props={{ dialog }} />;
+    return <Lazy load={() => import('./app/conversation/details.tsx')} name="Details" props={{ dialog }} />;
   if (at.at === 'chat' && at.files && dialog.side !== 'ASKED')
     return (
-      <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} name="SharedFiles" props={{ dialog }} />
+      <Lazy
+        key={at.conversation}
+        load={() => import('./messaging/files/shared.tsx')}
+        name="SharedFiles"
+        props={{ dialog }}
+      />
     );
   if (at.at === 'chat' && isAssistant(dialog.peer))
     return (
       <Lazy
         key={dialog.peer}
-        load={() => import('./assistant/chat.tsx')}
+        load={() => import('./automation/assistant/chat.tsx')}
         name="AssistantChat"
         props={{ id: dialog.peer!, seq: at.seq, up: '#/' }}
       />
@@ -243,13 +265,13 @@ async function followLink(back?: string): Promise<boolean> {
   const asks = replacesSession(next);
   if (!asks && (await adoptSession(next))) return true;
   readRoute();
-  void import('./accounts/switch-account.ts').then((m) => (asks ? m.askToSwitch(next) : m.refuseLink()));
+  void import('./identity/accounts/switch-account.ts').then((m) => (asks ? m.askToSwitch(next) : m.refuseLink()));
   return false;
 }
 
 async function begin() {
   await setLanguage(preferredLanguage());
-  if (inPortal) return (await import('./portal/entry.ts')).startPortal();
+  if (inPortal) return (await import('./platform/portal/entry.ts')).startPortal();
   const linked = location.hash.length > 2;
   const signedIn = await followLink();
   const who = session();

@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 
 export type Route =
-  | { at: 'chats'; stickers?: string; scanned?: string[] } // See encryption/links.tsx.
+  | { at: 'chats'; stickers?: string; scanned?: string[] } // See e2ee/encryption/links.tsx.
   | {
       at: 'chat';
       conversation: number;
@@ -15,11 +15,11 @@ export type Route =
     }
   | { at: 'public'; username: string; start?: string } // Without a username, the list of public chats.
   | { at: 'invite'; link: string } // A personal invite link.
-  | { at: 'tribes'; path: string[] } // See tribes/tribes.tsx.
+  | { at: 'tribes'; path: string[] } // See community/tribes/tribes.tsx.
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string; activity?: boolean }
   | { at: 'ask'; who: string }
-  | { at: 'staff'; page: string; tribe?: number } // See staff/area.tsx.
+  | { at: 'staff'; page: string; tribe?: number } // See moderation/staff/area.tsx.
   | { at: 'settings'; page: string };
 
 const read = (): Route => {
@@ -40,7 +40,7 @@ const read = (): Route => {
   if (at === 'stickers') return { at: 'chats', stickers: a };
   if (at === 'invite' && a) return { at, link: a };
   if (at === 'public') return { at, username: '' };
-  const [, username, start] = /^@([\w.-]+)(?:\?start=([\w=-]{0,64}))?$/.exec(at!) ?? []; // See bots/start.tsx.
+  const [, username, start] = /^@([\w.-]+)(?:\?start=([\w=-]{0,64}))?$/.exec(at!) ?? []; // See automation/bots/start.tsx.
   if (username) return { at: 'public', username, start };
   if (at === 'nearby') return { at, places: a === 'places' };
   try {

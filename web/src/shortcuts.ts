@@ -1,4 +1,4 @@
-// Global keyboard shortcuts. Components handle their own keys; settings/shortcuts.tsx shows the full list.
+// Global keyboard shortcuts. Components handle their own keys; app/settings/shortcuts.tsx shows the full list.
 
 import { openShortcuts } from './components/loaders/profiles.tsx';
 import { navigate, route, toAsk, toChat, toStaff, toTribe } from './route.ts';

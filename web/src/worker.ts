@@ -1,7 +1,7 @@
 // Service worker that caches the app for offline use and shows push notifications. Assets have
 // a hash in their paths and are served cache-first. The HTML page is served network-first.
 
-import { notify } from './push/notify.ts';
+import { notify } from './messaging/push/notify.ts';
 
 /** TypeScript does not know that `self` is a service worker scope here. */
 const worker = self as unknown as ServiceWorkerGlobalScope;

@@ -1,4 +1,4 @@
-// Calls between real browsers. src/calls/*.test.ts covers races and timeouts.
+// Calls between real browsers. src/messaging/calls/*.test.ts covers races and timeouts.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

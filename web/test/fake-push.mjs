@@ -82,7 +82,7 @@ export class FakePushService {
 
   /**
    * shown returns the visible notifications, as "title: body". It takes the same lock as a page; see
-   * src/push/types.ts.
+   * src/messaging/push/types.ts.
    */
   async shown() {
     if (this.#failures.length) throw this.#failures[0];

@@ -1,4 +1,4 @@
-// Package console implements the API of the operator console (web/src/console). Package httpapi
+// Package console implements the API of the operator console (web/src/platform/console). Package httpapi
 // authorizes the requests.
 //
 // Responses never contain a message's content. Each access to

@@ -26,7 +26,8 @@ export async function askAbout(grant: GrantScope, question: string) {
     const { assistants = [], agreed } = await call('Assistants.List', {});
     const assistant = assistantForScope(grant.scope, assistants)?.user_id;
     if (!assistant) return navigate(toAsk());
-    if (!agreed) return (await import('../assistant/consent.tsx')).askConsent(() => void askAbout(grant, question));
+    if (!agreed)
+      return (await import('../automation/assistant/consent.tsx')).askConsent(() => void askAbout(grant, question));
     const conversation_id = await openAssistantChat(assistant);
     await call('Assistants.Grant', { ...grant, assistant });
     closeSheet();

@@ -18,7 +18,7 @@ export function openFilePicker(accept: string, multiple: boolean, take: (files: 
 }
 
 const offer = async (d: Dialog, files: File[], documents = false) =>
-  (await import('../files/send-sheet.tsx')).openSendSheet(d, files, documents);
+  (await import('../messaging/files/send-sheet.tsx')).openSendSheet(d, files, documents);
 
 export const pickFiles = (d: Dialog, documents: boolean) =>
   openFilePicker(documents ? '' : 'image/*,video/*', true, (files) => void offer(d, files, documents));

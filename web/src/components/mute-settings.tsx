@@ -17,7 +17,7 @@ export const MuteSettings = ({ dialog: d, hint }: { dialog: Dialog; hint?: strin
     {isMuted(d) && <MuteDuration dialog={d} />}
     {d.info?.large && !isMuted(d) && (
       <Lazy
-        load={() => import('../push/notify-all.tsx')}
+        load={() => import('../messaging/push/notify-all.tsx')}
         name="NotifyAllSwitch"
         props={{ conversation_id: d.conversation_id! }}
         quiet

@@ -45,5 +45,5 @@ effect(() => {
       requested) &&
     connected.value
   )
-    void import('../accounts/prompts.ts').then((m) => m.showAccountPrompts());
+    void import('../identity/accounts/prompts.ts').then((m) => m.showAccountPrompts());
 });

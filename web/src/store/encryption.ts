@@ -15,11 +15,11 @@ export const isRefused = (conversation = 0) => chatStates.value.get(conversation
 export async function invoke(method: string, args: unknown[]): Promise<unknown> {
   if (!isEncryptionSupported()) {
     const reason = 'encryption_unavailable';
-    throw Object.assign(new KithError('denied', (await import('../encryption/errors.ts')).errorText(reason)!), {
+    throw Object.assign(new KithError('denied', (await import('../e2ee/encryption/errors.ts')).errorText(reason)!), {
       reason,
     });
   }
-  const client = await import('../encryption/client.ts').catch(() => {
+  const client = await import('../e2ee/encryption/client.ts').catch(() => {
     throw new KithError('offline', t.offline);
   });
   return client.invoke(method, args);

@@ -74,7 +74,7 @@ export const reporting = computed(() =>
 );
 
 effect(() => {
-  if (reporting.value) import('../nearby/tracking.ts').catch(() => {});
+  if (reporting.value) import('../location/nearby/tracking.ts').catch(() => {});
 }); // If tracking fails to load, the user stays visible in their last area.
 
 /** Incrementing `turn` cancels all in-flight location requests. */

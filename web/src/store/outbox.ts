@@ -16,7 +16,7 @@ const { add, create, get, policy, remove, retry, waiters } = core.outbox;
 
 // This import can fail offline. Reconnecting calls the hook again.
 core.hooks.upload = () =>
-  import('../files/upload.ts').then(
+  import('../messaging/files/upload.ts').then(
     (m) => m.uploadAll(),
     () => {},
   );
@@ -143,7 +143,7 @@ policy.beforeSend = (item) => {
   const { request } = item as OutboxItem<'Messages.Send'>;
   if (!textOf(request.content).text?.includes('@')) return sent;
   // Typed mentions are resolved only now, because the lookup needs a connection and must not reorder messages.
-  const content = import('../messages/typed-mentions.ts')
+  const content = import('../messaging/messages/typed-mentions.ts')
     .then((m) => m.withTypedMentions(request.conversation_id!, request.content!))
     .catch(() => request.content); // The message matters more than its notification.
   return Promise.all([sent, content]).then(
@@ -183,7 +183,7 @@ policy.onFailure = (item, error) => {
   if (mayBeSent(item)) warn(item);
   else if (item.method !== 'Files.Delete' || error.code !== 'not_found') lastError.value = error.message; // Deleting a missing file is not an error.
   if (error.code === 'too_large')
-    import('../premium/prompts.tsx').then((m) => m.offerHigherLimit(error)).catch(() => {});
+    import('../billing/premium/prompts.tsx').then((m) => m.offerHigherLimit(error)).catch(() => {});
 };
 
 /**

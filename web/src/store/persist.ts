@@ -43,7 +43,7 @@ export async function save(key: string, value: unknown): Promise<void> {
 }
 
 /**
- * savedPlaces stores the user's places for nearby/locate.ts. It uses localStorage, so that every tab can
+ * savedPlaces stores the user's places for location/nearby/locate.ts. It uses localStorage, so that every tab can
  * read it synchronously.
  */
 export const savedPlaces = {

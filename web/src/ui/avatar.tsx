@@ -41,7 +41,7 @@ interface AvatarProps {
   children?: ComponentChildren;
 }
 
-const photos = () => import('../files/avatar-photo.tsx');
+const photos = () => import('../messaging/files/avatar-photo.tsx');
 
 /** Avatar is hidden from screen readers, so callers must show the name next to it. */
 export function Avatar({ id, name, image, size, shape, here, children }: AvatarProps) {

@@ -6,7 +6,8 @@ import { consents } from '../../store/consents.ts';
 export const crossBorderPurpose = 'cross_border';
 
 /** askCrossBorder shows the consent sheet, and resolves to whether the user agreed. */
-export const askCrossBorder = async () => (await import('../../legal/cross-border-sheet.tsx')).openCrossBorderSheet();
+export const askCrossBorder = async () =>
+  (await import('../../identity/legal/cross-border-sheet.tsx')).openCrossBorderSheet();
 
 /** confirmTransfer asks for the cross-border consent if `consent` lacks it. It is false if the user declines. */
 export const confirmTransfer = async (consent?: ConsentItem) =>

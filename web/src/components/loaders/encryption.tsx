@@ -10,8 +10,8 @@ import { deviceState, isRefused, isSecret } from '../../store/encryption.ts';
 
 export const hasEncryptedChats = computed(() => [...dialogs.value.keys()].some(isEncrypted));
 
-export const loadChatScreens = () => import('../../encryption/chat.tsx');
-export const loadSecretActions = () => import('../../encryption/secret.tsx');
+export const loadChatScreens = () => import('../../e2ee/encryption/chat.tsx');
+export const loadSecretActions = () => import('../../e2ee/encryption/secret.tsx');
 
 /** canStartSecretChat reports whether to offer a secret chat with a user. */
 export const canStartSecretChat = (user?: string) =>
@@ -34,5 +34,6 @@ export function Lock({ dialog: { conversation_id } }: { dialog: Dialog }) {
 }
 
 effect(() => {
-  if (deviceState.value === 'ready' && hasEncryptedChats.value) import('../../encryption/backup.ts').catch(() => {}); // Starts the daily backup. If offline, the next page load does.
+  if (deviceState.value === 'ready' && hasEncryptedChats.value)
+    import('../../e2ee/encryption/backup.ts').catch(() => {}); // Starts the daily backup. If offline, the next page load does.
 });

@@ -11,10 +11,10 @@ const show = (load: Promise<ComponentType>) =>
   });
 
 /** openShortcuts opens the list of keyboard shortcuts. */
-export const openShortcuts = () => show(import('../../settings/shortcuts.tsx').then((m) => m.ShortcutSheet));
+export const openShortcuts = () => show(import('../../app/settings/shortcuts.tsx').then((m) => m.ShortcutSheet));
 
 /** openPerson opens a user's profile sheet. */
 export const openPerson = (id: string) =>
   show(
-    import('../../people/person.tsx').then(({ Person }) => () => <Person id={id} />),
+    import('../../users/people/person.tsx').then(({ Person }) => () => <Person id={id} />),
   );

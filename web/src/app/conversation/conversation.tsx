@@ -1,0 +1,208 @@
+// The chat screen: header, pinned message, history, typing indicator and composer.
+
+import { useEffect } from 'preact/hooks';
+import { connected } from '../../api/socket.ts';
+import { loadBotStart } from '../../components/loaders/bots.ts';
+import { callsEnabled, loadChatCalls } from '../../components/loaders/calls.ts';
+import { loadChatScreens, Lock } from '../../components/loaders/encryption.tsx';
+import { chatStates, deviceState, isRefused, isSecret } from '../../store/encryption.ts';
+import { isBot, isService, type Dialog } from '../../store/dialog.ts';
+import { isEncrypted } from '../../store/encrypted.ts';
+import { nameOf, person } from '../../store/state.ts';
+import { titleOf } from '../../store/titles.ts';
+import { chatMenu } from '../../chats/dialogs/menu.ts';
+import { markUnread } from '../../store/chat-settings.ts';
+import { typingIn } from '../../chats/dialogs/typing.ts';
+import { useOnMap } from '../../chats/groups/on-map.ts';
+import { memberCountLabel, useOnlineCount } from '../../chats/groups/presence.ts';
+import { ChatAvatar } from '../../ui/avatar.tsx';
+import { Icon } from '../../ui/icons.tsx';
+import { Lazy } from '../../ui/lazy.tsx';
+import { UserBadge } from '../../ui/badge.tsx';
+import { presenceLabel } from '../../store/presence.ts';
+import { toChat } from '../../route.ts';
+import { useLimitedIn } from '../../store/sanctions.ts';
+import { searchIn } from '../../store/search.ts';
+import { formatDuration, t } from '../../i18n/index.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../../components/loaders/translate.ts';
+import { may } from '../../store/permissions.ts';
+import { useAutoDelete } from '../../components/autodelete.ts';
+import { selectedIn } from '../../messaging/messages/selection.ts';
+import { Composer } from '../../messaging/messages/composer.tsx';
+import { History } from '../../messaging/messages/history.tsx';
+import { fetchScheduled, countScheduled, scheduledIn } from '../../messaging/messages/schedule.ts';
+import { PinnedBar } from '../../messaging/messages/pins.tsx';
+
+export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
+  const title = titleOf(d);
+  const conversation = d.conversation_id!;
+  const chosen = selectedIn(conversation);
+  const seconds = useAutoDelete(conversation).value;
+  const placed = useOnMap(d);
+  const encrypted = isEncrypted(conversation);
+  const { timer, block, newMembers } = chatStates.value.get(conversation) ?? {};
+  const hasEnded = block?.reason === 'closed' || isRefused(conversation);
+  const unusable = encrypted && (['locked', 'unavailable'].includes(deviceState.value) || hasEnded);
+  useOnlineCount(d);
+  useEffect(() => markUnread(d, false), []);
+  return (
+    <section class={chosen ? 'main-pane choosing' : 'main-pane'} aria-label={title}>
+      <header class="bar">
+        <a class="icon up" href="#/" aria-label={t.backToChats}>
+          <Icon name="back" />
+        </a>
+        <a class="title grow" href={toChat(conversation, 'details')}>
+          <ChatAvatar dialog={d} size={38} />
+          <span class="grow">
+            <h1 class="headline">
+              <Lock dialog={d} />
+              <span class="truncate" dir="auto">
+                {title}
+              </span>
+              {d.peer && <UserBadge of={person(d.peer)} />}
+              {isService(d) && <UserBadge of={{ mark: 'VERIFIED' }} />}
+            </h1>
+            <p class="small soft truncate">{about(d)}</p>
+          </span>
+        </a>
+        {callsEnabled.value && <Lazy load={loadChatCalls} name="CallButtons" props={{ dialog: d }} quiet />}
+        <button class="icon" aria-label={t.searchHere} onClick={() => searchIn(conversation)}>
+          <Icon name="search" />
+        </button>
+        <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}>
+          <Icon name="more" />
+        </button>
+      </header>
+      {callsEnabled.value && d.info?.type === 'GROUP' && !d.info.large && (
+        <Lazy load={loadChatCalls} name="JoinCallBar" props={{ dialog: d }} quiet />
+      )}
+      {!encrypted && <PinnedBar conversation={conversation} />}
+      {d.info?.username && (
+        <p class="chat-notice small soft" role="status">
+          <Icon name="globe" small />
+          {t.isPublic}
+        </p>
+      )}
+      {placed && (
+        <p class="chat-notice small" role="status">
+          <Icon name="warn" small />
+          {t.isOnMap}
+        </p>
+      )}
+      {d.info?.type === 'GROUP' && !d.info.large && (
+        <Lazy
+          load={() => import('../../chats/groups/blocked-notice.tsx')}
+          name="BlockedMemberNotice"
+          props={{ dialog: d }}
+          quiet
+        />
+      )}
+      {d.info?.protected && (
+        <p class="chat-notice small soft">
+          <Icon name="lock" small />
+          {t.isProtected}
+        </p>
+      )}
+      {seconds && !isSecret(conversation) ? (
+        <p class="chat-notice small soft" aria-live="polite">
+          <Icon name="hourglass" small />
+          {t.deletesAfter(formatDuration(seconds))}
+        </p>
+      ) : null}
+      {timer ? <Lazy load={loadChatScreens} name="SecretTimerNotice" props={{ seconds: timer }} quiet /> : null}
+      {isRequested(d) && isTranslatable(d) && (
+        <Lazy load={loadTranslationView} name="TranslationBanner" props={{ conversation }} quiet />
+      )}
+      <History key={conversation} dialog={d} seq={seq} />
+      <TypingIndicator dialog={d} />
+      {d.side && <Lazy load={side} name="RequestBar" props={{ dialog: d }} />}
+      {!d.side && d.state?.request_pending && (
+        <Lazy load={side} name="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
+      )}
+      {newMembers?.length ? <Lazy load={loadChatScreens} name="NewMembers" props={{ conversation }} /> : null}
+      {encrypted && d.side !== 'CLOSED' && (
+        <Lazy load={loadChatScreens} name="SendingNotice" props={{ dialog: d }} quiet />
+      )}
+      {chosen ? (
+        <Lazy
+          load={() => import('../../messaging/messages/selection-bar.tsx')}
+          name="SelectionBar"
+          props={{ dialog: d, messages: chosen }}
+        />
+      ) : d.side === 'CLOSED' || unusable || (isSecret(conversation) && person(d.peer!).blocked) ? null : d.peer &&
+        person(d.peer).gone ? (
+        <p class="closed small soft">{t.deletedAccount}</p>
+      ) : isBot(d.peer) && !d.state?.last ? (
+        <Lazy load={loadBotStart} name="BotStartBar" props={{ dialog: d }} />
+      ) : may(d, 'send') ? (
+        <ComposerUnlessLimited key={conversation} dialog={d} />
+      ) : isService(d) ? (
+        <Lazy
+          load={() => import('../../moderation/service/chat.tsx')}
+          name="ServiceFooter"
+          props={{ dialog: d }}
+          quiet
+        />
+      ) : d.info?.custom_rights ? (
+        <Lazy
+          load={() => import('../../chats/groups/restriction.tsx')}
+          name="RestrictionNotice"
+          props={{ dialog: d }}
+          quiet
+        />
+      ) : (
+        <p class="closed small soft">{t.onlyAdmins}</p>
+      )}
+    </section>
+  );
+}
+
+function ComposerUnlessLimited({ dialog: d }: { dialog: Dialog }) {
+  const limited = useLimitedIn(d.conversation_id!, d.peer ? d.state?.last?.seq : undefined);
+  if (limited) return <Lazy load={() => import('../../moderation/sanctions/notice.tsx')} name="LimitedFooter" quiet />;
+  return <Composer dialog={d} />;
+}
+
+/** Loads the action bar for message requests and blocked chats. */
+const side = () => import('../../users/people/request-bar.tsx');
+
+/** about returns the header subtitle: the peer's presence or the member count. */
+const about = (d: Dialog) => (d.peer ? presenceLabel(person(d.peer)) : memberCountLabel(d));
+
+/** ScheduledButton shows the number of scheduled messages and opens their list. */
+function ScheduledButton({ conversation }: { conversation: number }) {
+  useEffect(() => {
+    if (connected.value) void fetchScheduled(conversation).catch(() => {});
+  }, [conversation, connected.value]);
+  const n = countScheduled(conversation);
+  if (!n) return null;
+  const refused = scheduledIn(conversation).filter((item) => item.refused).length;
+  return (
+    <button
+      class="value"
+      onClick={async () => (await import('../../messaging/messages/scheduled.tsx')).showScheduled(conversation)}
+    >
+      <Icon name="clock" small />
+      {refused ? `${t.unsent} ${refused}` : t.scheduled(n)}
+    </button>
+  );
+}
+
+function TypingIndicator({ dialog: d }: { dialog: Dialog }) {
+  const names = typingIn(d.conversation_id!).map((id) => nameOf(person(id)).split(' ')[0]!);
+  return (
+    <p class="typing" role="status">
+      {names.length > 0 && (
+        <>
+          <span class="dots">
+            <i />
+            <i />
+            <i />
+          </span>
+          {t.areTyping(names)}
+        </>
+      )}
+      {!isEncrypted(d.conversation_id) && <ScheduledButton conversation={d.conversation_id!} />}
+    </p>
+  );
+}

@@ -1,0 +1,133 @@
+// The chat details screen, with settings and members on the left and the profile card on the right.
+
+import { useEffect, useRef } from 'preact/hooks';
+import { titleOf } from '../../store/titles.ts';
+import { isSecret } from '../../store/encryption.ts';
+import { Icon } from '../../ui/icons.tsx';
+import { Lazy } from '../../ui/lazy.tsx';
+import { Rows } from '../../ui/rows.tsx';
+import { ProfileHeader as Somebody } from '../../users/people/person.tsx';
+import { usePresence } from '../../store/presence.ts';
+import { FollowerSettings } from '../../users/people/followers.tsx';
+import { PersonActions } from '../../users/people/actions.tsx';
+import { MuteSettings } from '../../components/mute-settings.tsx';
+import { toChat } from '../../route.ts';
+import { isSaved, isService, type Dialog } from '../../store/dialog.ts';
+import { me, person } from '../../store/state.ts';
+import { trackConversation } from '../../store/sync.ts';
+import { t } from '../../i18n/index.ts';
+import { CommonGroups } from '../../chats/groups/common-groups.tsx';
+import { AutoDelete, Encryption, encryptionRows, Files } from '../../chats/groups/detail-rows.tsx';
+import { Modes } from '../../chats/groups/modes.tsx';
+import { GroupHeader } from '../../chats/groups/header.tsx';
+
+export function Details({ dialog: d }: { dialog: Dialog }) {
+  const conversation = d.conversation_id!;
+  const back = useRef<HTMLAnchorElement>(null);
+  useEffect(() => back.current!.focus(), [conversation]); // The previously focused element was unmounted.
+  useEffect(() => trackConversation(conversation), [conversation, d.info?.large]); // Large conversations send events only to subscribed clients.
+  return (
+    <section class="main-pane" aria-label={t.about(titleOf(d))}>
+      <header class="bar">
+        <a class="icon" ref={back} href={toChat(conversation)} aria-label={t.back}>
+          <Icon name="back" />
+        </a>
+        <h1 class="headline truncate grow" dir="auto">
+          {titleOf(d)}
+        </h1>
+      </header>
+      <div class="scroll">
+        <div class="page about" key={conversation}>
+          {d.peer ? (
+            <Person dialog={d} peer={d.peer} />
+          ) : isService(d) ? (
+            <Lazy
+              load={() => import('../../moderation/service/chat.tsx')}
+              name="ServiceDetails"
+              props={{ dialog: d }}
+            />
+          ) : isSaved(d) ? (
+            <Saved dialog={d} />
+          ) : d.info?.page_of ? (
+            <Page dialog={d} of={d.info.page_of} />
+          ) : (
+            <Lazy
+              load={() => import('../../chats/groups/group-details.tsx')}
+              name="GroupDetails"
+              props={{ dialog: d }}
+            />
+          )}
+        </div>
+      </div>
+    </section>
+  );
+}
+
+function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
+  usePresence([peer], d.conversation_id);
+  return (
+    <>
+      <aside class="preview-pane">
+        <div class="card">
+          <Somebody person={person(peer)} />
+        </div>
+      </aside>
+      <div class="sheet">
+        <Rows>
+          <Encryption dialog={d} />
+          <Files dialog={d} />
+          {isSecret(d.conversation_id) ? (
+            <Lazy load={encryptionRows} name="SecretChatRows" props={{ dialog: d }} quiet />
+          ) : (
+            <>
+              <MuteSettings dialog={d} />
+              <AutoDelete dialog={d} />
+              <Modes dialog={d} />
+              {!person(peer).gone && <PersonActions id={peer} />}
+            </>
+          )}
+        </Rows>
+        <CommonGroups user={peer} />
+      </div>
+    </>
+  );
+}
+
+function Saved({ dialog: d }: { dialog: Dialog }) {
+  return (
+    <>
+      <aside class="preview-pane">
+        <div class="card">
+          <GroupHeader dialog={d} />
+        </div>
+      </aside>
+      <div class="sheet">
+        <Rows>
+          <Files dialog={d} />
+        </Rows>
+      </div>
+    </>
+  );
+}
+
+function Page({ dialog: d, of }: { dialog: Dialog; of: string }) {
+  usePresence([of], undefined);
+  return (
+    <>
+      <aside class="preview-pane">
+        <div class="card">
+          <Somebody person={person(of)} />
+        </div>
+      </aside>
+      <div class="sheet">
+        <Rows>
+          <Files dialog={d} />
+          <MuteSettings dialog={d} />
+          <AutoDelete dialog={d} />
+          <Modes dialog={d} />
+          {of === me.value ? <FollowerSettings /> : <PersonActions id={of} />}
+        </Rows>
+      </div>
+    </>
+  );
+}

@@ -1,6 +1,0 @@
-// The strings for staff roles and the audit log, in the current language.
-
-import { stringsOf } from '../i18n/strings.ts';
-import type { Strings } from './i18n/en.ts';
-
-export const strings = stringsOf<Strings>('audit');

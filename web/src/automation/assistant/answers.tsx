@@ -1,0 +1,318 @@
+// Renders streaming and completed answers. Both use the same layout, so nothing shifts when an answer
+// completes.
+
+import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { call } from '../../api/socket.ts';
+import type { AnswerReceipt, GeneratedEnding } from '@kith/sdk/types';
+import { Avatar, hue, PersonAvatar } from '../../ui/avatar.tsx';
+import { Icon } from '../../ui/icons.tsx';
+import { Lazy } from '../../ui/lazy.tsx';
+import { UserBadge } from '../../ui/badge.tsx';
+import { Quote } from '../../messaging/messages/bubble.tsx';
+import { draftIn } from '../../store/drafts.ts';
+import { toAsk } from '../../route.ts';
+import { isAssistant, moderates, type Dialog } from '../../store/dialog.ts';
+import type { Message } from '@kith/sdk/log';
+import { lastError } from '../../store/outbox.ts';
+import { me, nameOf, person } from '../../store/state.ts';
+import { t } from '../../i18n/index.ts';
+import { parseAnswer, citationsIn } from './markdown.ts';
+import { streamingAnswers, stop, useStreamingAnswers } from './streaming.ts';
+import { mentionedAssistant } from '../../components/loaders/assistant.tsx';
+import type { PartialAnswer } from './chunks.ts';
+import { Prose } from './prose.tsx';
+import { handoverMs, Receipt, useReceipt } from './receipt.tsx';
+import { strings } from './strings.ts';
+
+/** Recently streamed text, keyed by conversation and question, for reuse by the completed message. */
+const watched = new Map<string, string>();
+
+/** OpenAnswers renders the streaming answers at the end of the message list. */
+export function OpenAnswers({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
+  const conversation = d.conversation_id!;
+  const open = useStreamingAnswers(conversation).filter(
+    (a) => !rows.some((m) => m.by === a.assistant && m.body.reply_to === a.question),
+  );
+  const { entities, reply_seq } = draftIn(conversation);
+  const to =
+    !d.peer && (mentionedAssistant(entities) ?? rows.find((m) => m.seq === reply_seq && isAssistant(m.by))?.by);
+  return (
+    <>
+      {open.map((a) => (
+        <StreamingAnswer
+          key={a.question}
+          dialog={d}
+          answer={{ ...a, asker: a.asker ?? rows.find((m) => m.seq === a.question)?.by }}
+        />
+      ))}
+      {to && <Lazy load={() => import('./group.tsx')} name="MentionNotice" props={{ dialog: d, id: to }} quiet />}
+    </>
+  );
+}
+
+/**
+ * StreamingAnswer renders an answer in progress. Screen readers announce its start and the final message,
+ * not each chunk.
+ */
+function StreamingAnswer({
+  dialog: d,
+  answer: { question, assistant, asker, attempt, text },
+}: {
+  dialog: Dialog;
+  answer: PartialAnswer;
+}) {
+  const conversation = d.conversation_id!;
+  const name = nameOf(person(assistant));
+  const key = `${conversation} ${question}`;
+  watched.set(key, text);
+  useEffect(() => () => void setTimeout(() => watched.delete(key), handoverMs), []);
+  return (
+    <li class={d.peer ? 'message-group no-avatar' : 'message-group'}>
+      {!d.peer && (
+        <span class="author-avatar">
+          <PersonAvatar id={assistant} size={34} />
+        </span>
+      )}
+      <div class="message-stack">
+        <div class="bubble streaming-answer">
+          <span class="sr">{strings.isAnswering(name)}</span>
+          <div aria-live="off">
+            {!d.peer && (
+              <span class="by" style={{ '--h': hue(assistant) }}>
+                <span class="truncate">{name}</span>
+                <UserBadge of={person(assistant)} />
+              </span>
+            )}
+            <Quote conversation={conversation} message={{ reply_to: question }} />
+            {text ? (
+              <CitedAnswer key={attempt} conversation={conversation} question={question} seq={question} text={text} />
+            ) : (
+              <Text text="" receipt={null}>
+                <p class="dots">
+                  <i />
+                  <i />
+                  <i />
+                </p>
+              </Text>
+            )}
+          </div>
+          <span class="timestamp">
+            <Icon name="ask" small />
+            {t.generated}
+            {!d.peer && (asker === me.value || moderates(d, 'DELETE_MESSAGES')) && (
+              <Stop conversation={conversation} questions={[question]} />
+            )}
+          </span>
+        </div>
+      </div>
+    </li>
+  );
+}
+
+export function Stop({
+  conversation,
+  questions = streamingAnswers(conversation).value.map((a) => a.question),
+}: {
+  conversation: number;
+  questions?: readonly number[];
+}) {
+  const press = (e: Event) => {
+    (document.getElementById('write') ?? (e.currentTarget as HTMLElement).closest<HTMLElement>('[role=log]'))?.focus({
+      preventScroll: true,
+    }); // Move focus before the button is removed.
+    for (const question of questions) stop(conversation, question);
+  };
+  return (
+    <button type="button" class="button stop" onClick={press}>
+      <i />
+      {strings.stop}
+    </button>
+  );
+}
+
+/**
+ * GeneratedMessage renders a completed answer. A forwarded copy has no receipt, and cannot be expanded if
+ * truncated.
+ */
+export function GeneratedMessage({
+  conversation,
+  message: { seq, by, body },
+}: {
+  conversation: number;
+  message: Message;
+}) {
+  const { ending, notice, more, care } = body.generated!;
+  const own = isAssistant(by) && !body.forwarded;
+  const begins = body.content?.text?.text ?? '';
+  const question = body.reply_to ?? 0;
+  const [text, readOn] = useWhole(
+    conversation,
+    seq,
+    begins,
+    own && more ? watched.get(`${conversation} ${question}`) : undefined,
+  );
+  const [near, end] = useNear(watched.has(`${conversation} ${question}`));
+  const known = ending && ending in strings.endings; // For an unknown ending, show the server's text.
+  const shown = notice && known ? '' : text;
+  const after = (
+    <>
+      {more &&
+        text === begins &&
+        (own ? (
+          <p>
+            <button class="button little" tabIndex={-1} onClick={readOn}>
+              {strings.readOn}
+            </button>
+          </p>
+        ) : (
+          <p class="small soft">{strings.onlyBeginning}</p>
+        ))}
+      {known && (
+        <FinishNotice
+          ending={ending as FinishReason}
+          askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined}
+        />
+      )}
+      {care && ending !== 'SELF_HARM' && <CrisisNotice title={strings.inCase} />}
+    </>
+  );
+  return (
+    <div ref={end}>
+      {own && near ? (
+        <CitedAnswer conversation={conversation} question={question} seq={seq} text={shown}>
+          {after}
+        </CitedAnswer>
+      ) : (
+        <Text text={shown} receipt={own ? undefined : null}>
+          {after}
+        </Text>
+      )}
+    </div>
+  );
+}
+
+/** useNear reports whether an element has come close to the viewport, so that receipts can load lazily. */
+function useNear(already: boolean) {
+  const near = useSignal(already);
+  const box = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    const sight = new IntersectionObserver(
+      (seen) => {
+        near.value ||= seen.some((s) => s.isIntersecting);
+      },
+      { root: box.current!.closest('.scroll'), rootMargin: '50%' },
+    );
+    sight.observe(box.current!);
+    return () => sight.disconnect();
+  }, []);
+  return [near.value, box] as const;
+}
+
+/**
+ * useWhole returns an answer's text and a function that loads the rest. If the user watched the answer
+ * stream (`seen`), it stays expanded.
+ */
+function useWhole(conversation_id: number, seq: number, begins: string, seen?: string) {
+  const whole = useSignal(seen?.startsWith(begins) ? seen : '');
+  const readOn = async () => {
+    try {
+      let all = '';
+      for (let more = true; more; ) {
+        const part = await call('Assistants.Text', { conversation_id, seq, offset: all.length });
+        all = all.slice(0, part.offset ?? 0) + (part.text ?? '');
+        more = Boolean(part.more && part.text);
+      }
+      whole.value = all;
+    } catch (error) {
+      lastError.value = (error as Error).message;
+    }
+  };
+  useEffect(() => {
+    if (whole.value) void readOn();
+  }, []);
+  return [whole.value || begins, () => void readOn()] as const;
+}
+
+interface AnswerProps {
+  text: string;
+  children?: ComponentChildren;
+}
+
+const CitedAnswer = ({
+  conversation,
+  question,
+  seq,
+  ...shown
+}: AnswerProps & { conversation: number; question: number; seq: number }) => (
+  <Text {...shown} receipt={useReceipt(conversation, question, seq)} />
+);
+
+const none = [] as const;
+
+/**
+ * Text renders an answer's body. `receipt` is undefined while loading, and null if unavailable to this
+ * user.
+ */
+function Text({ text, receipt, children }: AnswerProps & { receipt: AnswerReceipt | null | undefined }) {
+  const blocks = useMemo(() => parseAnswer(text), [text]);
+  const cited = useMemo(() => citationsIn(blocks), [blocks]);
+  return (
+    <div class="assistant-answer">
+      <Avatar id="assistant~" name="" size={32} />
+      {text && (
+        <div class="prose">
+          <Prose blocks={blocks} sources={receipt === undefined ? undefined : (receipt?.sources ?? none)} />
+        </div>
+      )}
+      {children}
+      {receipt && (
+        <div aria-live="off">
+          <Receipt receipt={receipt} cited={cited} />
+        </div>
+      )}
+    </div>
+  );
+}
+
+type FinishReason = Exclude<GeneratedEnding, 'ENDING_UNSPECIFIED' | 'COMPLETE'>;
+
+/** A directory of free helplines by country. The client only links to it. */
+const helplines = 'https://findahelpline.com';
+
+const CrisisNotice = ({ title }: { title: string }) => (
+  <div class="crisis-note" role="note">
+    <Icon name="heart" />
+    <div>
+      <b>{title}</b>
+      <p>{strings.care}</p>
+      <p>
+        <a href={helplines} target="_blank" rel="noopener noreferrer">
+          {strings.findHelp} (findahelpline.com)
+        </a>
+      </p>
+    </div>
+  </div>
+);
+
+/**
+ * FinishNotice explains why an answer is incomplete. `askedOf` is the assistant's ID if the current user
+ * asked the question.
+ */
+function FinishNotice({ ending, askedOf }: { ending: FinishReason; askedOf?: string }) {
+  if (ending === 'SELF_HARM') return <CrisisNotice title={strings.endings.SELF_HARM} />;
+  return (
+    <p class="ended">
+      <Icon name={ending === 'STOPPED' ? 'pause' : ending === 'WITHDRAWN' ? 'lock' : 'warn'} small />
+      <span>
+        {strings.endings[ending]}{' '}
+        {askedOf && ending === 'REFUSED' && (
+          <a href={toAsk(askedOf)} tabIndex={-1}>
+            {strings.askAlone}
+          </a>
+        )}
+      </span>
+    </p>
+  );
+}

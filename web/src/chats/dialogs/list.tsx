@@ -1,0 +1,374 @@
+// The chat list. Pinned chats come first; the rest are sorted by latest message.
+
+import type { ComponentChildren } from 'preact';
+import { mayBeSent } from '@kith/sdk/core';
+import { useComputed, useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import type { ChatFolder } from '@kith/sdk/types';
+import { hasEncryptedChats, loadChatScreens, Lock } from '../../components/loaders/encryption.tsx';
+import {
+  hasPosts,
+  isMuted,
+  isSaved,
+  isService,
+  isUnread,
+  isMissedCall,
+  type Dialog,
+  type Folder,
+} from '../../store/dialog.ts';
+import { archived, chats, me, nameOf, person, requests } from '../../store/state.ts';
+import type { Message } from '@kith/sdk/log';
+import { pending } from '../../store/outbox.ts';
+import { hasSynced } from '../../store/sync.ts';
+import { chatsIn, folderList, loadFolderSheets } from '../folders/state.ts';
+import { invitations } from '../../store/invitations.ts';
+import { rovingTabIndex, focusComposer, focusList } from '../../ui/keyboard.ts';
+import { ChatAvatar } from '../../ui/avatar.tsx';
+import { Icon } from '../../ui/icons.tsx';
+import { Lazy } from '../../ui/lazy.tsx';
+import { UserBadge } from '../../ui/badge.tsx';
+import { openSheet } from '../../ui/sheet.tsx';
+import { IsolatedText, PreviewText } from '../../components/text/bidi.tsx';
+import { truncate } from '../../components/text/preview.ts';
+import { navigate, route, toChat } from '../../route.ts';
+import { showsResults, endSearch, filtered, filters, searching, searchText } from '../../store/search.ts';
+import { formatShortTime, formatNumber, t } from '../../i18n/index.ts';
+import { hasAll, wordsOf } from '../../i18n/search.ts';
+import { chatMenu } from './menu.ts';
+import { titleOf } from '../../store/titles.ts';
+import { wasRead, Ticks } from '../../components/read-status.tsx';
+import { typingIn } from './typing.ts';
+
+const kinds = {
+  all: () => true,
+  unread: isUnread,
+  people: (d: Dialog) => Boolean(d.peer),
+  groups: (d: Dialog) => d.info?.type === 'GROUP',
+  channels: hasPosts,
+};
+type Kind = keyof typeof kinds;
+
+export function Chats() {
+  const tab = useSignal<Kind | number>('all'); // A built-in filter or a folder ID.
+  const chosen = useSignal<Extract<Folder, 'chats' | 'archive' | 'requests'>>('chats');
+  const sizes = {
+    chats: chats.value.length,
+    archive: archived.value.length,
+    requests: requests.value.length + invitations.value.length,
+  };
+  const place = sizes[chosen.value] ? chosen.value : 'chats'; // Leave a folder when it becomes empty.
+  const folders = (place === 'chats' && folderList.value.folders) || [];
+  const folder = folders.find((f) => f.folder_id === tab.value);
+  const tabs: Kind[] = folders.length ? ['all'] : (Object.keys(kinds) as Kind[]); // Folders replace the built-in filters.
+  const kind = tabs.find((k) => k === tab.value) ?? 'all';
+  const shown = showsResults.value
+    ? named()
+    : folder
+      ? chatsIn(folder)
+      : { chats: chats.value, archive: archived.value, requests: requests.value }[place].filter(kinds[kind]);
+  const toArchive = place === 'chats' && !showsResults.value && !folder && kind === 'all' && sizes.archive > 0;
+  return (
+    <section class="side" aria-label={t.chats}>
+      <header class="bar">
+        {place !== 'chats' && (
+          <button
+            class="icon back"
+            aria-label={t.back}
+            onClick={() => {
+              chosen.value = 'chats';
+            }}
+          >
+            <Icon name="back" />
+          </button>
+        )}
+        <h1 class="grow">{t[place]}</h1>
+        <button class="icon" aria-label={t.folders} onClick={async () => (await loadFolderSheets()).showFolders()}>
+          <Icon name="folder" />
+        </button>
+        <button class="icon" aria-label={t.newChat} onClick={() => void openNewChat()}>
+          <Icon name="write" />
+        </button>
+      </header>
+      <SearchField first={shown[0]} />
+      {searching.value && <Lazy load={() => import('../../messaging/search/filters.tsx')} name="SearchFilters" quiet />}
+      {place !== 'requests' && !showsResults.value && (
+        <div class="tabs" role="group" aria-label={t.whichChats}>
+          {tabs.map((k) => (
+            <button
+              key={k}
+              aria-pressed={!folder && kind === k}
+              onClick={() => {
+                tab.value = k;
+              }}
+            >
+              {t.kinds[k]}
+            </button>
+          ))}
+          {folders.map((f) => (
+            <FolderTab
+              key={f.folder_id}
+              folder={f}
+              selected={f === folder}
+              select={() => {
+                tab.value = f.folder_id!;
+              }}
+            />
+          ))}
+        </div>
+      )}
+      {hasEncryptedChats.value && !searching.value && <Lazy load={loadChatScreens} name="EncryptionPrompt" quiet />}
+      {place === 'chats' && !showsResults.value && sizes.requests > 0 && (
+        <RequestsRow
+          count={sizes.requests}
+          show={() => {
+            chosen.value = 'requests';
+          }}
+        />
+      )}
+      {shown.length || toArchive || place === 'requests' || showsResults.value ? (
+        <ul class="dialogs scroll" key={showsResults.value} {...rovingTabIndex}>
+          {place === 'requests' && !showsResults.value && (
+            <Lazy load={() => import('../groups/invitation-list.tsx')} name="Invitations" />
+          )}
+          {shown.map((d) => (
+            <li key={d.conversation_id}>
+              <Row dialog={d} />
+            </li>
+          ))}
+          {showsResults.value && (
+            <Lazy load={() => import('./search-results.tsx')} name="SearchResults" props={{ above: shown }} quiet />
+          )}
+          {toArchive && (
+            <li>
+              <button
+                class="archived"
+                data-item
+                tabIndex={-1}
+                onClick={() => {
+                  chosen.value = 'archive';
+                }}
+              >
+                <Icon name="box" />
+                {t.archive}
+                <span class="faint small">{formatNumber(sizes.archive)}</span>
+              </button>
+            </li>
+          )}
+        </ul>
+      ) : (
+        <EmptyList some={sizes.chats + sizes.archive > 0} />
+      )}
+      {!searching.value && chats.value.some((d) => d.state?.last && !isService(d) && !isSaved(d)) && (
+        <Lazy load={() => import('../../messaging/push/offer.tsx')} name="NotificationOffer" quiet />
+      )}
+    </section>
+  );
+}
+
+/** RequestsRow opens the message requests and group invitations. Its badge turns gray once all are read. */
+function RequestsRow({ count, show }: { count: number; show: () => void }) {
+  const hasNews = invitations.value.length > 0 || requests.value.some(isUnread);
+  return (
+    <div class="dialogs requests-row">
+      <button class="archived" onClick={show}>
+        <Icon name="letter" />
+        <span class="grow">{t.requests}</span>
+        <span class={hasNews ? 'badge' : 'badge quiet'}>{formatNumber(count)}</span>
+      </button>
+    </div>
+  );
+}
+
+/** FolderTab shows a folder's number of unread chats. The badge is gray if all of them are muted. */
+function FolderTab({ folder, selected, select }: { folder: ChatFolder; selected: boolean; select: () => void }) {
+  const unread = chatsIn(folder).filter(isUnread);
+  return (
+    <button class="truncate" aria-pressed={selected} onClick={select}>
+      {folder.name}
+      {unread.length > 0 && (
+        <span class={`badge${unread.every((d) => isMuted(d)) ? ' quiet' : ''}`}>
+          {formatNumber(unread.length)}
+          <span class="sr"> {t.unreadWord}</span>
+        </span>
+      )}
+    </button>
+  );
+}
+
+/** named returns the chats whose titles match the search text. It works offline. */
+function named(): Dialog[] {
+  const words = wordsOf(searchText.value);
+  return filtered.value ? [] : [...chats.value, ...archived.value].filter((d) => hasAll(titleOf(d), words));
+}
+
+/**
+ * SearchField is the search box. Enter opens the first matching chat, or focuses the results if no chat
+ * matches.
+ */
+function SearchField({ first }: { first?: Dialog }) {
+  useEffect(() => {
+    if (!showsResults.value && document.activeElement?.id !== 'search') endSearch();
+  }, [route.value]);
+  const keys = (e: KeyboardEvent) => {
+    const enter = e.key === 'Enter' && showsResults.value;
+    const opens = enter && first;
+    focusList(e, enter && !opens);
+    if (opens) navigate(toChat(first.conversation_id!));
+    if (opens || (e.key === 'Escape' && showsResults.value)) e.preventDefault();
+    if (opens || e.key === 'Escape') endSearch();
+  };
+  const start = () => {
+    searching.value = true;
+  };
+  return (
+    <div class="search-box" role="search">
+      <label class="field">
+        <Icon name="search" small />
+        <input
+          type="search"
+          id="search"
+          autocomplete="off"
+          maxLength={256}
+          placeholder={filters.value.within ? t.searchHere : t.search}
+          aria-label={t.searchChats}
+          value={searchText.value}
+          onFocus={start}
+          onClick={start}
+          onInput={(e) => {
+            start();
+            searchText.value = e.currentTarget.value;
+          }}
+          onKeyDown={keys}
+        />
+        {!searching.value && <kbd class="tiny">{/Mac|iPhone/.test(navigator.userAgent) ? '⌘K' : 'Ctrl K'}</kbd>}
+      </label>
+      {searching.value && (
+        <button class="icon" aria-label={t.endSearch} onClick={endSearch}>
+          <Icon name="x" />
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** openNewChat opens the "New chat" sheet, at the form for a new group if `group` is set. */
+export async function openNewChat(group = false) {
+  const { NewChat } = await import('../groups/new.tsx');
+  openSheet(() => <NewChat group={group} />);
+}
+
+function EmptyList({ some }: { some: boolean }) {
+  if (!some)
+    return hasSynced() ? <Lazy load={() => import('../../users/start/get-started.tsx')} name="GetStarted" /> : null;
+  return (
+    <div class="empty-state grow">
+      <Icon name="chats" />
+      <h2>{t.nothingFound}</h2>
+    </div>
+  );
+}
+
+export function Row({ dialog: d }: { dialog: Dialog }) {
+  const here = useComputed(() => route.value.at === 'chat' && route.value.conversation === d.conversation_id).value; // Computed, so that switching chats rerenders only two rows.
+  const { unread = 0, mentions = 0 } = d.state ?? {};
+  const quiet = isMuted(d);
+  const last = d.state?.last as Message | undefined;
+  return (
+    <a
+      href={toChat(d.conversation_id!)}
+      aria-current={here ? 'true' : undefined}
+      data-item
+      tabIndex={-1}
+      onClick={here ? focusComposer : undefined}
+      onContextMenu={(e) => chatMenu(e, d)}
+      onKeyDown={(e) => {
+        if (e.key === 'm') chatMenu(e, d);
+      }}
+    >
+      <ChatAvatar dialog={d} />
+      <span class="two-line">
+        <span>
+          {hasPosts(d) && <Icon name="megaphone" small />}
+          <Lock dialog={d} />
+          <b class="name truncate" dir="auto">
+            {titleOf(d)}
+          </b>
+          {d.peer && <UserBadge of={person(d.peer)} />}
+          {isService(d) && <UserBadge of={{ mark: 'VERIFIED' }} />}
+          {quiet && (
+            <>
+              <Icon name="quiet" small />
+              <span class="sr">{t.muted}</span>
+            </>
+          )}
+          {last && (
+            <time>
+              {!pending('Messages.Send', d.conversation_id!).length && <Ticks read={wasRead(d, last)} />}
+              {formatShortTime(last.at)}
+            </time>
+          )}
+        </span>
+        <span>
+          <PreviewLine dialog={d} last={last} here={here} />
+          {mentions > 0 && (
+            <span class="badge" role="img" title={t.mentioned} aria-label={t.mentioned}>
+              @
+            </span>
+          )}
+          {unread > 0 ? (
+            <span class={`badge${quiet ? ' quiet' : ''}`}>
+              {formatNumber(unread)}
+              <span class="sr"> {t.unreadWord}</span>
+            </span>
+          ) : d.settings?.unread_mark ? (
+            <span class="badge dot">
+              <span class="sr">{t.unreadWord}</span>
+            </span>
+          ) : d.settings?.pinned ? (
+            <Icon name="pin" small />
+          ) : null}
+        </span>
+      </span>
+    </a>
+  );
+}
+
+/** PreviewLine is the second line of a chat row: the typing indicator, the draft or the last message. */
+function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message; here: boolean }) {
+  const typing = typingIn(d.conversation_id!);
+  const draft = !here && d.settings?.draft?.text; // The open chat shows its draft in the composer.
+  const sending = pending('Messages.Send', d.conversation_id!).at(-1);
+  const by =
+    last?.by === me.value
+      ? t.you
+      : last?.by && !d.peer && !hasPosts(d) && !person(last.by).gone
+        ? nameOf(person(last.by)).split(' ')[0]
+        : '';
+  const line = (label: ComponentChildren, text: ComponentChildren) => (
+    <span class="subtitle labeled">
+      {label}
+      <span class="truncate" dir="auto">
+        {text}
+      </span>
+    </span>
+  );
+  if (typing.length) {
+    const names = typing.map((id) => nameOf(person(id)).split(' ')[0]!);
+    return line('', <span class="typing-status">{d.peer ? t.typing : t.areTyping(names)}</span>);
+  }
+  if (draft) return line(<span class="unsent">{t.draft} </span>, <IsolatedText text={truncate(draft)} />);
+  if (sending)
+    return line(
+      sending.error && !mayBeSent(sending) ? <span class="unsent">{t.unsent} </span> : <span>{t.you}: </span>,
+      <PreviewText message={{ content: sending.request.content }} />,
+    );
+  if (!last) return line('', <span class="faint">{t.nothingSaid}</span>);
+  return line(
+    by && !isSaved(d) && (
+      <b>
+        <bdi>{by}</bdi>:{' '}
+      </b>
+    ),
+    last.by !== me.value && isMissedCall(last.body.content?.call) ? t.missedCall : <PreviewText message={last.body} />,
+  );
+}

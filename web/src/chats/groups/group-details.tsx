@@ -1,0 +1,74 @@
+// The details screen of a group or channel. It loads separately, because direct chats need none of its code.
+
+import { isEncrypted } from '../../store/encrypted.ts';
+import { ReportRow } from '../../components/report-row.tsx';
+import { Icon } from '../../ui/icons.tsx';
+import { Lazy } from '../../ui/lazy.tsx';
+import { Rows } from '../../ui/rows.tsx';
+import { openSheet } from '../../ui/sheet.tsx';
+import { isAdmin, may } from '../../store/permissions.ts';
+import { nearbyEnabled } from '../../store/nearby.ts';
+import { PublicLink } from '../public/settings.tsx';
+import { MuteSettings } from '../../components/mute-settings.tsx';
+import type { Dialog } from '../../store/dialog.ts';
+import { t } from '../../i18n/index.ts';
+import { AutoDelete, Encryption, Files } from './detail-rows.tsx';
+import { editGroupSheet } from './edit.tsx';
+import { useGroup } from './group.ts';
+import { InviteButtons } from './invite-buttons.tsx';
+import { Leave } from './leave.tsx';
+import { Link } from '../../components/join-link.tsx';
+import { Modes } from './modes.tsx';
+import { GroupHeader } from './header.tsx';
+import { useOnlineCount } from './presence.ts';
+
+export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
+  const conversation = d.conversation_id!;
+  const group = useGroup(conversation);
+  const joinable = group.value?.join_rule === 'OPEN';
+  const encrypted = isEncrypted(conversation);
+  useOnlineCount(d);
+  return (
+    <>
+      <aside class="preview-pane">
+        <div class="card">
+          <GroupHeader dialog={d} description={group.value?.announcement}>
+            {may(d, 'change_info') && group.value && (
+              <button class="button" onClick={() => openSheet(editGroupSheet(group.value!))}>
+                <Icon name="write" small />
+                {t.edit}
+              </button>
+            )}
+            <InviteButtons dialog={d} />
+          </GroupHeader>
+        </div>
+      </aside>
+      <div class="sheet">
+        <Rows>
+          <Encryption dialog={d} />
+          <Files dialog={d} />
+          <MuteSettings dialog={d} />
+          <AutoDelete dialog={d} />
+          <Modes dialog={d} />
+          {group.value && !encrypted && <PublicLink group={group.value} />}
+          {!group.value?.username && (joinable || group.value?.join_rule === 'BY_REQUEST') && (
+            <Link conversation={conversation} />
+          )}
+          {group.value && !encrypted && (joinable || (isAdmin(d) && nearbyEnabled.value)) && (
+            <Lazy
+              load={() => import('../../location/nearby/group-place.tsx')}
+              name="GroupPlace"
+              props={{ conversation, admin: isAdmin(d), joinable }}
+              quiet
+            />
+          )}
+          {d.info?.role !== 'OWNER' && (
+            <ReportRow conversation_id={conversation} hasEarlier={!d.info?.encrypted && !d.info?.username} />
+          )}
+          <Leave dialog={d} />
+        </Rows>
+        <Lazy load={() => import('./member-tabs.tsx')} name="MemberTabs" props={{ dialog: d, group }} />
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,56 @@
+// Actions for leaving or deleting a group or channel.
+
+import { Icon } from '../../ui/icons.tsx';
+import { confirm } from '../../ui/sheet.tsx';
+import { navigate } from '../../route.ts';
+import type { Dialog } from '../../store/dialog.ts';
+import { enqueue } from '../../store/outbox.ts';
+import { t } from '../../i18n/index.ts';
+
+/**
+ * Leave renders the leave and delete actions. An owner must transfer ownership before leaving a chat with
+ * other members.
+ */
+export function Leave({ dialog: d }: { dialog: Dialog }) {
+  const words = d.info?.type === 'CHANNEL' ? t.leaveChannel : t.leaveGroup;
+  if (d.info?.role === 'OWNER' && (d.info.members ?? 0) > 1)
+    return (
+      <li>
+        <span class="grow">
+          <b>{words.name}</b>
+          <br />
+          <span class="small soft">{t.ownerStays}</span>
+        </span>
+      </li>
+    );
+  return (
+    <ActionRow
+      name={words.name}
+      act={() => confirm(words.ask, words.description, words.name, () => end('Groups.Leave', d))}
+    />
+  );
+}
+
+export function Dissolve({ dialog: d }: { dialog: Dialog }) {
+  const words = d.info?.type === 'CHANNEL' ? t.dissolveChannel : t.dissolveGroup;
+  return (
+    <ActionRow
+      name={words.name}
+      act={() => confirm(words.ask, t.dissolveDescription, words.name, () => end('Groups.Dissolve', d))}
+    />
+  );
+}
+
+const ActionRow = ({ name, act }: { name: string; act: () => void }) => (
+  <li>
+    <button class="bad" onClick={act}>
+      <Icon name="out" />
+      {name}
+    </button>
+  </li>
+);
+
+function end(how: 'Groups.Leave' | 'Groups.Dissolve', d: Dialog) {
+  navigate('#/');
+  void enqueue(how, { conversation_id: d.conversation_id! });
+}

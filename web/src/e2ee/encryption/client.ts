@@ -1,0 +1,23 @@
+// Connects this tab to the SDK's encryption engine.
+
+import { connectEngine } from '@kith/sdk/encryption/client';
+import workerUrl from '../../../../sdk/typescript/src/encryption/worker.ts?worker&url';
+import { core } from '../../api/core.ts';
+import { httpCallServer } from '../../api/http.ts';
+import { trustedScriptUrl } from '../../api/script-url.ts';
+import { KithError } from '../../api/socket.ts';
+import { t } from '../../i18n/index.ts';
+import { engineName, erased, pins } from '../../store/encrypted.ts';
+import { errorText } from './errors.ts';
+import { state } from '../../store/encryption.ts';
+
+pins.add([]); // The record's presence starts the engine at the next page load.
+
+export const invoke = connectEngine(core, state, {
+  name: engineName(),
+  worker: () => new Worker(trustedScriptUrl(workerUrl), { type: 'module' }),
+  httpCall: httpCallServer,
+  signal: erased.signal,
+  onCrash: (cause) => console.warn('encryption: restarting:', cause),
+  toError: ({ code, reason, message }) => new KithError(code, errorText(reason) ?? (message || t.offline), { reason }),
+});

@@ -1,0 +1,148 @@
+// English strings for the encryption screens. They define the type that every translation must match.
+
+import { plural } from '../../../i18n/plural.ts';
+
+export const en = {
+  // Chats
+  encryption: 'End-to-end encryption',
+  encryptedFacts: [
+    'Only the people in this chat can read its messages',
+    'Messages stay on your devices. The server erases them after delivery',
+    'A new device shows only new messages, unless you restore a backup',
+  ],
+  secretFacts: [
+    'End-to-end encrypted',
+    'Stored on only two devices: this one and theirs',
+    'Messages can self-destruct',
+    'Messages can’t be forwarded',
+  ],
+  unavailable:
+    'The server can’t read this chat, so polls, pins, forwarding, scheduling, link previews, translation and assistants don’t work here. Files can be downloaded for 30 days.',
+  openOrdinaryChat: 'Open ordinary chat',
+  waits: {
+    pending: (name: string) => `Waiting for ${name} to join. Your messages will be sent when they do.`,
+    needs_request: (name: string) =>
+      `${name} hasn’t received this invitation. Send them an ordinary message first. This chat starts when they accept or reply.`,
+    no_device: (name: string) =>
+      `${name} has no device set up for encryption. Your messages will be sent when they do.`,
+    mailbox_full: (name: string) => `${name} can’t receive more messages right now. Yours will be sent later.`,
+  },
+  undecrypted: {
+    waiting: 'Waiting for this message. This may take a while.',
+    before_link: 'Sent before this device was linked',
+    invalid: 'This message couldn’t be verified',
+  },
+  verifyMembers: 'To compare safety numbers, open a member’s profile.',
+  newMembers: plural('en', {
+    one: '# new member has access to your messages:',
+    other: '# new members have access to your messages:',
+  }),
+  unnamed: 'Unnamed account',
+  acknowledge: 'OK',
+  notEncrypted: 'This chat should be end-to-end encrypted, but the server isn’t encrypting it. Nothing will be sent.',
+  allowUnencrypted: 'Use without encryption',
+  allowUnencryptedAsk: 'Use this chat without encryption?',
+  allowUnencryptedDescription: 'The server will be able to read everything that you send here. This can’t be undone.',
+  startAnother: 'Start another secret chat?',
+  startAnotherDescription: 'You already have a secret chat with this person on this device.',
+  start: 'Start',
+  ended: 'This secret chat has ended.',
+  mutedSecretHint: 'Push notifications still arrive, because the server can’t tell secret chats apart',
+  timerDescription: 'Deletes new messages on both devices after they’re read',
+  timerIs: (time: string) => `New messages self-destruct ${time} after they’re read`,
+  off: 'Off',
+  clearDescription: (name: string) => `All messages will be deleted for you and ${name}. This can’t be undone.`,
+  endDescription: (name: string) =>
+    `The chat and its messages will be deleted for you and ${name}. This can’t be undone.`,
+  locked: 'Link this device to read and send encrypted messages.',
+  unsupported:
+    'Encryption isn’t available. It needs an HTTPS address and a recent browser, and the server must allow it.',
+  starting: 'Setting up encryption…',
+  saveKeyPrompt: 'Save your recovery key, so you can use encrypted chats on a new device.',
+
+  // Safety numbers
+  safetyNumber: 'Safety number',
+  safetyDescription: (name: string) =>
+    `Compare this number with the one on ${name}’s device, in person or on a call. If they match, no one else can read your messages.`,
+  safetyCode: 'QR code of the safety number',
+  noSafetyNumber: (name: string) => `${name} hasn’t set up encryption yet.`,
+  trust: { verified: 'Verified', unverified: 'Not verified', changed: 'Changed' },
+  markVerified: 'Mark as verified',
+  clearVerified: 'Clear verification',
+  changed: (name: string) => `Your safety number with ${name} has changed.`,
+  changedDescription:
+    'They may have reset their keys, or someone may be impersonating them. Your messages wait until you accept.',
+  accept: 'Accept',
+  verify: 'Verify',
+  scanMatches: 'The code that you scanned matches.',
+  scanDiffers: 'The code that you scanned doesn’t match. Don’t send anything private.',
+
+  // Settings
+  beta: 'Beta',
+  about:
+    'Only you and the people you write to can read encrypted chats. This feature hasn’t had an independent security audit yet.',
+  recoveryKey: 'Recovery key',
+  recoveryKeyDescription: 'Unlocks encrypted chats, your backup and Passport on a new device',
+  notSaved: 'Not saved yet',
+  show: 'Show',
+  keepKey:
+    'Store this key somewhere safe, such as a password manager, and never share it. If you lose both the key and your devices, no one can recover your backup or Passport.',
+  keySaved: 'I’ve saved it',
+  linkDevice: 'Link this device',
+  enterKey: 'Enter recovery key',
+  enterKeyDescription: 'It starts with AGE-SECRET-KEY. You can find it in Settings > Encryption on a linked device.',
+  useDevice: 'Use another device',
+  useDeviceDescription: 'Scan a QR code with a device that is already linked',
+  scanDescription: 'Scan this code with the camera of a linked device, or open the link there.',
+  linkCode: 'QR code for linking this device',
+  confirmationCode: 'Confirmation code',
+  approve: 'Link a new device?',
+  approveDescription:
+    'The new device will get your recovery key, and can read your encrypted chats, backup and Passport. Continue only if it’s your own device, and it’s in front of you.',
+  wrongCode: 'That isn’t the code on the new device',
+  typeCode: 'Enter the confirmation code that the new device shows.',
+  link: 'Link device',
+  approved: 'The new device will be linked in a moment.',
+  cannotApprove: 'Open this link on a device that is already linked.',
+  reset: 'Reset encryption keys',
+  resetHint: 'If your recovery key is lost or stolen',
+  resetDescription:
+    'Your backup and Passport documents will be deleted, and your secret chats will end. You’ll get a new recovery key, and will need to link your other devices again. Your contacts will see that your safety number has changed.',
+  resetAction: 'Reset',
+  failed: 'Something went wrong. Check your connection and try again.',
+
+  // Backup
+  backup: 'Chat backup',
+  backUp: 'Back up encrypted chats',
+  backUpDescription:
+    'Daily, encrypted with your recovery key. Secret chats, disappearing messages and files aren’t included.',
+  keepFor: 'Keep backup for',
+  keepForDescription: 'Counted from the last backup',
+  untilDeleted: 'Until deleted',
+  lastBackup: 'Last backup',
+  noBackup: 'No backup yet',
+  backingUp: 'Backing up…',
+  backUpNow: 'Back up now',
+  restoreBackup: 'Restore from backup',
+  restore: 'Restore',
+  restoreDescription: 'Add the backup’s messages to this device',
+  restoring: 'Restoring…',
+  restored: plural('en', { one: '# message restored', other: '# messages restored' }),
+  deleteBackup: 'Delete backup?',
+  deleteBackupDescription: 'This also turns off daily backups. Messages on your devices aren’t deleted.',
+
+  // Passport
+  passport: 'Passport',
+  passportDescription: (count: number, size: string) =>
+    `Keep up to ${count} personal documents of ${size} each. Only your linked devices can open them or see their names.`,
+  addDocument: 'Add document',
+  documentTitle: 'Title',
+  tooLarge: (size: string) => `Choose a file that isn’t empty or larger than ${size}.`,
+  uploading: 'Uploading…',
+  unreadable: 'Couldn’t open this document',
+  download: 'Download',
+  deleteDocument: (title: string) => `Delete “${title}”?`,
+  deleteDocumentDescription: 'It will be deleted on all your devices. This can’t be undone.',
+};
+
+export type Strings = typeof en;

@@ -1,6 +1,0 @@
-// The feed, discovery and recommendation strings, in the current language.
-
-import { stringsOf } from '../i18n/strings.ts';
-import type { Strings } from './i18n/en.ts';
-
-export const strings = stringsOf<Strings>('feed');

@@ -1,0 +1,153 @@
+// Account prompts that open automatically: profile setup after sign-up, device linking by QR code, and
+// security warnings about unusual sign-ins, credential changes and account recovery.
+
+import { installation, httpCall, canRefreshToken, sharedStorage } from '../../api/http.ts';
+import { call, KithError } from '../../api/socket.ts';
+import type { CredentialItem, FormerCredentialItem, UnusualSignIn } from '@kith/sdk/types';
+import { closeSheet } from '../../ui/sheet.tsx';
+import { navigate, toSettings } from '../../route.ts';
+import { formatDateTime, t } from '../../i18n/index.ts';
+import { compactNumber } from '../../i18n/digits.ts';
+import { add, withReauthentication, stopNewNumber } from './credentials.ts';
+import { parseLinkTicket, signUpRoute, ownCredentials, reclaimedRoute } from '../../store/credentials.ts';
+import { fromProvider } from './proofs.ts';
+import { showFailure, showStepInSheet } from './step.tsx';
+import { showReclaimStatus, cancelReclaimWith, reclaimAccount, reclaimWith, showPendingReclaim } from './reclaim.ts';
+import { strings } from './strings.ts';
+
+/** The warnings shown since the page loaded. An unanswered warning reappears after a reload. */
+const said = new Set<unknown>();
+const news = (about: unknown) => about && !said.has(about) && said.add(about);
+
+/**
+ * The storage key for the time of the last credential change that the user acknowledged. It is stored
+ * locally so that another device cannot dismiss the warning.
+ */
+const accepted = 'kith-own-changes';
+
+export function showAccountPrompts() {
+  const [returned, link] = [fromProvider(), parseLinkTicket(location.hash)];
+  if (returned?.method === 'SignIn.Finish') reclaimWith({ proof: returned.proof }).catch(showFailure);
+  else if (returned?.method === 'Credentials.StopReclaim') cancelReclaimWith(returned.proof).catch(showFailure);
+  else if (returned)
+    httpCall(returned.method, { proof: returned.proof, installation: installation() }).catch(showFailure);
+  else if (link) approve(link).catch(showFailure);
+  else if (location.hash.startsWith(signUpRoute)) askName().catch(showFailure);
+  else if (location.hash === reclaimedRoute) {
+    location.replace(toSettings('security'));
+    /** Any link can open this route, so check that a recovery really happened on this device. */
+    if (sharedStorage[reclaimedRoute]) showReclaimStatus().catch(showFailure);
+    delete sharedStorage[reclaimedRoute];
+  } else
+    void call('Credentials.List', {}).then(
+      ({ unusual = [], former, anchor, reclaim, reset_at, new_number }) => {
+        // Use the fresh response, because cached warnings may already be resolved.
+        if (reclaim) {
+          // A pending recovery takes priority, because responding to other warnings would not stop it.
+          if (!reclaim.here && news(reclaim.at)) showPendingReclaim(reclaim, anchor!);
+          return;
+        }
+        const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
+        if (stranger) warn(stranger);
+        else if (former?.warn && sharedStorage[accepted] !== `${former.left_at}` && news(former.left_at))
+          warnOfFormer(former, anchor!);
+        else if (news(reset_at)) warnOfReset(reset_at!);
+        else if (news(new_number?.added_at)) warnOfNumber(new_number!);
+      },
+      () => {},
+    );
+}
+
+async function askName() {
+  location.replace(`#${location.hash.slice(signUpRoute.length) || '/'}`);
+  const save = async (first_name: string, username?: string) => {
+    await call('Profiles.Change', { first_name });
+    if (username) await call('Profiles.ClaimName', { username: username.replace(/^@/, '') });
+    closeSheet();
+  };
+  const named = (await call('Credentials.List', {})).credentials?.[0]?.method === 'PASSWORD'; // Already has a username.
+  showStepInSheet({
+    title: strings.welcome,
+    description: named ? '' : strings.welcomeDescription,
+    fields: named
+      ? [[strings.yourName, 'text']]
+      : [
+          [strings.yourName, 'text'],
+          [strings.usernameIfWanted, 'optional'],
+        ],
+    main: [t.continue, save],
+  });
+}
+
+async function approve(link: string) {
+  location.replace(toSettings('devices'));
+  const { challenge, device, network, city, nearby } = await httpCall('Credentials.ShowLink', { link });
+  const yes = () => add({ proof: { challenge } });
+  // Require typing a random number to prevent clickjacking: another site can open this URL, but cannot
+  // read the page.
+  const number = String(100 + (crypto.getRandomValues(new Uint32Array(1))[0]! % 900));
+  const sure = (typed: string) => {
+    if (compactNumber(typed) !== number) throw new KithError('invalid', strings.notThatNumber);
+    return canRefreshToken() ? yes() : withReauthentication(yes);
+  };
+  showStepInSheet({
+    title: strings.approve,
+    description: `${[device, nearby ? strings.sameNetwork : strings.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${strings.approveDescription}\n\n${strings.typeNumber(number)}`,
+    fields: [[strings.theNumber, 'digits']],
+    main: [strings.signItIn, sure],
+    others: [[t.cancel, closeSheet]],
+  });
+}
+
+function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
+  const end = async () => {
+    await call('Credentials.Recognize', { device_id, stranger: true });
+    const { anchor } = ownCredentials.value;
+    navigate(toSettings('security'));
+    showStepInSheet({
+      title: strings.strangerOut,
+      description: strings.strangerOutDescription(strings.ways[entry.method as 'MAIL']),
+      others: [[t.understood, closeSheet], anchor && [strings.takeBack, () => reclaimAccount(anchor), 'plain']],
+    });
+  };
+  showStepInSheet({
+    title: strings.wasItYou,
+    description: `${reminder ? strings.reminderDescription : strings.wasItYouDescription}\n\n${[entry.detail, formatDateTime(entry.at!)].filter(Boolean).join(' · ')}`,
+    details: [entry.city, entry.network].filter(Boolean).join(' · '),
+    main: [strings.notMe, end, 'bad'],
+    others: [[strings.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
+  });
+}
+
+function warnOfFormer({ second_password, left_at, until }: FormerCredentialItem, anchor: CredentialItem) {
+  const accept = () => {
+    sharedStorage[accepted] = `${left_at}`;
+    closeSheet();
+  };
+  showStepInSheet({
+    title: strings.wasItYou,
+    description: (second_password ? strings.lockWarning : strings.formerWarning)(
+      anchor.label!,
+      formatDateTime(left_at!),
+      formatDateTime(until!),
+    ),
+    main: [strings.takeBack, () => reclaimAccount(anchor), 'bad'],
+    others: [[strings.itWasMe, accept]],
+  });
+}
+
+const warnOfReset = (at: number) =>
+  showStepInSheet({
+    title: strings.resetBegun,
+    description: strings.resetWarning(formatDateTime(at)),
+    main: [strings.stopReset, () => call('Credentials.SetReset', {}).then(closeSheet), 'bad'],
+    others: [[strings.itWasMe, closeSheet]],
+  });
+
+const warnOfNumber = ({ label, added_at }: CredentialItem) =>
+  showStepInSheet({
+    title: strings.numberChanges,
+    description: strings.numberChangesDescription(label!, formatDateTime(added_at!)),
+    main: [strings.stopChange, stopNewNumber, 'bad'],
+    others: [[strings.itWasMe, closeSheet]],
+  });

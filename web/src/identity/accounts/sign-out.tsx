@@ -1,0 +1,49 @@
+// Signs the user out and erases the local data.
+
+import { signOutDevice } from '../../api/http.ts';
+import { disconnect, connected } from '../../api/socket.ts';
+import { clearSession, session, signOuts } from '../../api/session.ts';
+import { hasEncryptedChats, loadChatScreens } from '../../components/loaders/encryption.tsx';
+import { deviceState } from '../../store/encryption.ts';
+import { Lazy } from '../../ui/lazy.tsx';
+import { confirm } from '../../ui/sheet.tsx';
+import { loadLocalState } from '../../store/nearby.ts';
+import { callsLoaded } from '../../components/loaders/calls.ts';
+import { stopPush } from '../../messaging/push/entry.ts';
+import { erase } from '../../store/persist.ts';
+import { outbox } from '../../store/outbox.ts';
+import { t } from '../../i18n/index.ts';
+
+/** withUnsentWarning appends a warning about unsent changes, if there are any. */
+export const withUnsentWarning = (description: string) =>
+  outbox.value.length ? `${description} ${t.wouldBeLost(outbox.value.length)}` : description;
+
+const losesEncryptedChats = () => deviceState.value === 'ready' && hasEncryptedChats.value;
+
+const signOutWarning = () =>
+  [
+    losesEncryptedChats() ? t.signOutEncrypted : t.signOutHereDescription,
+    loadLocalState().private?.length && t.signOutPlaces,
+    !connected.value && t.signOutUnheard,
+  ]
+    .filter(Boolean)
+    .join(' ');
+
+export const signOut = () =>
+  confirm(
+    t.signOutHere,
+    withUnsentWarning(signOutWarning()),
+    t.signOut,
+    async () => {
+      if (callsLoaded.value)
+        await import('../../messaging/calls/actions.ts').then((m) => m.hangUpBeforeSignOut()).catch(() => {});
+      disconnect();
+      await stopPush();
+      await signOutDevice();
+      signOuts.postMessage({ ...session(), token: '' });
+      clearSession();
+      await erase();
+      location.assign(location.pathname);
+    },
+    losesEncryptedChats() && <Lazy load={loadChatScreens} name="ShowRecoveryKey" quiet />,
+  );

@@ -1,0 +1,18 @@
+// Starts everything that a signed-in user needs. A page load and the sign-in form both call startSession, so
+// that the app behaves the same after either.
+
+import { inPortal, type Session } from '../../api/session.ts';
+import { startEncryption } from '../../components/loaders/start-encryption.ts';
+import { startPresence } from '../../store/presence.ts';
+import { startPush } from '../../messaging/push/entry.ts';
+import { startSync } from '../../store/sync.ts';
+
+/** startSession resolves once the cached state has loaded. Call it at most once per page. */
+export async function startSession(session: Session) {
+  if (inPortal) return startSync(session);
+  startPresence();
+  await startSync(session);
+  startEncryption();
+  startPush();
+  if (import.meta.env.PROD && 'serviceWorker' in navigator) import('../../offline.ts').catch(() => {}); // If offline, the next page load retries.
+}

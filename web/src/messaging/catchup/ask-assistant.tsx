@@ -1,0 +1,33 @@
+// Buttons that share the displayed content with an assistant for a single question.
+
+import { askAbout, type GrantScope } from '../../components/ask-assistant.ts';
+import { assistantForScope } from '../../store/assistants.ts';
+import { Icon } from '../../ui/icons.tsx';
+import { strings } from './strings.ts';
+
+interface Props {
+  about: GrantScope;
+  question: string;
+  label: (assistant: string) => string;
+}
+
+export function AskAssistant({ about, question, label }: Props) {
+  const assistant = assistantForScope(about.scope);
+  if (!assistant) return null;
+  return (
+    <button class="button little ask-assistant" onClick={() => void askAbout(about, question)}>
+      <Icon name="ask" small />
+      <span class="truncate">{label(assistant.name ?? '')}</span>
+    </button>
+  );
+}
+
+/** messageGrant returns a grant scope that covers only the given messages. */
+export const messageGrant = (all: readonly { conversation_id?: number; seq?: number }[]): GrantScope => ({
+  scope: 'MESSAGES',
+  messages: all.map(({ conversation_id, seq }) => ({ conversation_id, seq })),
+});
+
+export const AskForAdvice = () => (
+  <AskAssistant about={{ scope: 'RECOMMENDATIONS' }} question={strings.adviseQuestion} label={strings.advise} />
+);

@@ -1,0 +1,84 @@
+// English strings for the file screens. They define the type that every translation must match.
+
+import { plural } from '../../../i18n/plural.ts';
+
+export const en = {
+  // Sending
+  sendPhotos: plural('en', { one: 'Send photo', other: 'Send # photos' }),
+  sendFiles: plural('en', { one: 'Send file', other: 'Send # files' }),
+  sendVideo: 'Send video',
+  caption: 'Caption',
+  addMore: 'Add more',
+  remove: (name: string) => `Remove ${name}`,
+  asDocuments: 'Send as file',
+  originalHint: 'Original quality, including location data',
+  metadataKept: 'Videos and files are sent unchanged. They may reveal where and when they were made.',
+  once: 'View once',
+  onceDescription: 'Disappears after viewing. Screenshots are still possible.',
+  notOnce: 'View once works only for a single photo that isn’t sent as a file.',
+  onlyAsDocument: 'No preview available. This will be sent as a file.',
+  tooLarge: (max: string) => `Can’t send files larger than ${max}.`,
+  empty: 'Can’t send folders or empty files.',
+  tooMany: (max: number) => `You can send up to ${max} files at a time.`,
+  uploading: 'Uploading',
+  partOf: (part: string, whole: string) => `${part} of ${whole}`,
+  waits: 'Waiting…',
+  cancelUpload: 'Cancel upload',
+  lost: 'File not found. Select it again.',
+  refusedUpload: (status: number) => `Upload failed (error ${status}).`,
+
+  // Voice
+  recording: 'Recording',
+  discardRecording: 'Discard recording',
+  sendRecording: 'Send recording',
+  micRefused: 'Microphone access is blocked. Allow it in your browser settings.',
+  noMic: 'Your microphone is unavailable or in use by another app.',
+  play: 'Play',
+  pause: 'Pause',
+  position: 'Position',
+  speed: (times: string) => `Speed: ${times}`,
+
+  // Viewing
+  troubles: {
+    checking: 'Under review…',
+    deleted: 'This file was deleted',
+    refused: 'You don’t have access to this file',
+    failed: 'Couldn’t load. Try again',
+    damaged: 'Couldn’t open this file. It’s damaged',
+    foreign: 'Unsupported attachment',
+    unplayable: 'Your browser can’t play this file. Download it instead.',
+  },
+  download: 'Download',
+  opened: 'No longer available',
+  uncover: 'Tap to view',
+  openOnce: 'Open view-once photo',
+  previous: 'Previous',
+  next: 'Next',
+  zoomIn: 'Zoom in',
+  zoomOut: 'Zoom out',
+  toMessage: 'Show in chat',
+  loading: 'Loading…',
+  reconnecting: 'Reconnecting…',
+
+  // Shared files
+  kinds: { media: 'Photos and videos', documents: 'Documents', voice: 'Voice' },
+  noneShared: 'Nothing here yet',
+  noneSharedDescription: 'Files shared in this chat will appear here.',
+  needsConnection: 'Go online to see files.',
+
+  // Storage usage and profile photo
+  yourFiles: 'Your uploads',
+  used: (used: string, quota: string) => `${used} of ${quota} used`,
+  usedDescription: 'Files are deleted once no message contains them.',
+  states: { UPLOADING: 'incomplete', READY: '', HELD: 'under review', REFUSED: 'rejected' },
+  delete: (name: string) => `Delete ${name}`,
+  deleteAsk: 'Delete this file?',
+  deleteDescription: (name: string) =>
+    `“${name}” will no longer be available to anyone. Messages, blurred previews and downloaded copies aren’t deleted. This can’t be undone.`,
+  yourPhoto: 'Crop photo',
+  movePhoto: 'Drag or use the arrow keys to reposition',
+  zoom: 'Zoom',
+  noImage: 'Couldn’t open this image. Choose a JPEG or PNG.',
+};
+
+export type Strings = typeof en;

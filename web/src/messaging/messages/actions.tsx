@@ -1,0 +1,199 @@
+// The message context menu.
+
+import { isSaved, moderates, isService, type Dialog } from '../../store/dialog.ts';
+import { isEncrypted } from '../../store/encrypted.ts';
+import { type Message, without } from '@kith/sdk/log';
+import { enqueue } from '../../store/outbox.ts';
+import { log, me, nameOf, person } from '../../store/state.ts';
+import { serverNow } from '../../store/time.ts';
+import { openRemind } from '../../components/loaders/catchup.ts';
+import { captionOf } from '../../store/message-content.ts';
+import { isSecret } from '../../store/encryption.ts';
+import { reportMessage } from '../../components/loaders/cases.ts';
+import { Icon } from '../../ui/icons.tsx';
+import { closeMenu, openMenu, type MenuItem } from '../../ui/menu.tsx';
+import { confirm } from '../../ui/sheet.tsx';
+import { openPerson } from '../../components/loaders/profiles.tsx';
+import { t } from '../../i18n/index.ts';
+import {
+  isRequested,
+  isTranscribable,
+  isTranslatable,
+  loadTranslationView,
+  requestKey,
+} from '../../components/loaders/translate.ts';
+import { toggleSelected } from './selection.ts';
+import { replyTo, edit, editable } from './composer.tsx';
+import { pickEmoji } from './pick-emoji.ts';
+import { forwardable, openForward } from './forward.ts';
+import { revocable } from '../../store/message-limits.ts';
+import { isPinned, setPinned } from './pins.tsx';
+import { isOver, isPoll, pollState } from './polls.ts';
+import { hasReactions, react } from './reactions.tsx';
+import { may } from '../../store/permissions.ts';
+import { openParticipants } from './open-participants.ts';
+
+/** The quick reactions at the top of the menu. */
+const quick = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
+
+export function messageMenu(event: Event, d: Dialog, message: Message) {
+  const conversation = d.conversation_id!;
+  const { seq } = message;
+  const mine = message.by === me.value;
+  const text = message.body.content?.text?.text ?? captionOf(message.body.content);
+  const pinned = isPinned(conversation, seq);
+  const kept = d.info?.protected;
+  const encrypted = isEncrypted(conversation);
+  const items: (MenuItem | false | undefined)[] = [
+    may(d, 'send') && { icon: 'reply', name: t.reply, act: () => replyTo(conversation, message) },
+    text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
+    !kept &&
+      !encrypted &&
+      forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
+    !kept &&
+      !encrypted &&
+      !isSaved(d) &&
+      forwardable(message) && {
+        icon: 'bookmark',
+        name: t.saveMessage,
+        act: async () => (await import('./saved.ts')).saveMessage(conversation, seq),
+      },
+    text &&
+      isTranslatable(d, message.body) && {
+        icon: 'globe',
+        name: isRequested(d, seq) ? t.originalOnly : t.translate,
+        act: async () => (await loadTranslationView()).toggle(requestKey(d, seq)),
+      },
+    isTranscribable(d, message.body) && {
+      icon: 'mic',
+      name: isRequested(d, seq, true) ? t.hideTranscript : t.transcribe,
+      act: async () => (await loadTranslationView()).toggle(requestKey(d, seq, true), true),
+    },
+    editable(d, message) &&
+      d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
+    mine &&
+      message.body.content?.text?.preview &&
+      !message.body.forwarded &&
+      may(d, 'send') && {
+        icon: 'x',
+        name: t.removePreview,
+        act: () => void enqueue('Previews.Set', { conversation_id: conversation, seq }),
+      },
+    may(d, 'pin') && {
+      icon: 'pin',
+      name: pinned ? t.unpin : t.pin,
+      act: () => setPinned(conversation, message, !pinned),
+    },
+    !encrypted && { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation, seq, text, message.at) },
+    closable(d, message) && {
+      icon: 'poll',
+      name: t.closePoll,
+      act: () => void enqueue('Polls.Close', { conversation_id: conversation, seq }),
+    },
+    !mine &&
+      message.by &&
+      !d.peer && {
+        icon: 'people',
+        name: t.profileOf(nameOf(person(message.by))),
+        act: () => void openPerson(message.by!),
+      },
+    tellsReaders(d, message) && {
+      icon: 'read',
+      name: t.who.reads,
+      act: () => void openParticipants('reads', d, message),
+    },
+    hasReactions(conversation, seq) && {
+      icon: 'smile',
+      name: t.who.reactions,
+      act: () => void openParticipants('reactions', d, message),
+    },
+    { icon: 'check', name: t.select, act: () => toggleSelected(conversation, message) },
+    !mine &&
+      message.by &&
+      d.info?.type === 'GROUP' &&
+      moderates(d, 'BAN') && {
+        icon: 'out',
+        name: t.removeAuthor,
+        act: async () => (await import('../../chats/groups/moderation.tsx')).askBan(conversation, message.by!),
+      },
+    !mine &&
+      !isService(d) &&
+      (message.by || d.info?.role !== 'OWNER') && {
+        icon: 'flag',
+        name: t.report,
+        act: () => reportMessage(d, message),
+      },
+    !isSecret(conversation) && {
+      icon: 'bin',
+      name: isSaved(d) ? t.delete : t.deleteForMe,
+      act: () => remove(conversation, [seq]),
+    },
+    revocable(d, message) && {
+      icon: 'bin',
+      name: t.deleteForAll,
+      bad: true,
+      act: () =>
+        confirm(
+          t.deleteForAllAsk,
+          t.deleteForAllDescription,
+          t.deleteForAll,
+          () => void enqueue('Messages.Revoke', { conversation_id: conversation, seq }),
+        ),
+    },
+  ].map((i) => i || undefined) as (MenuItem | undefined)[];
+  if (d.visitor) {
+    const allowed = items.filter((i) => i && ['copy', 'people', 'flag'].includes(i.icon));
+    return allowed.length ? openMenu(event, t.messageMenu, allowed) : undefined;
+  }
+  if (isService(d)) return openMenu(event, t.messageMenu, items);
+  openMenu(
+    event,
+    t.messageMenu,
+    items,
+    <div class="quick">
+      {quick.map((emoji, i) => (
+        <button
+          key={emoji}
+          data-item={i ? undefined : true}
+          aria-label={t.reactWith(emoji)}
+          onClick={() => {
+            closeMenu();
+            void react(conversation, seq, emoji);
+          }}
+        >
+          {emoji}
+        </button>
+      ))}
+      <button
+        aria-label={t.moreEmoji}
+        onClick={(e) => void pickEmoji(e, (emoji) => void react(conversation, seq, emoji))}
+      >
+        <Icon name="down" />
+      </button>
+    </div>,
+  );
+}
+
+/** Server limits on group size and message age (in ms) for listing who read a message. */
+const readersAmong = 100;
+const readersFor = 7 * 24 * 3_600_000;
+
+const tellsReaders = (d: Dialog, { by, at }: Message) =>
+  by === me.value && d.info?.type === 'GROUP' && (d.info.members ?? 0) <= readersAmong && serverNow() - at < readersFor;
+
+/** closable reports whether the user can close a poll, either as its author or as a moderator. */
+function closable(d: Dialog, message: Message): boolean {
+  const poll = isPoll(message.body) && pollState(d.conversation_id!, message.seq);
+  return Boolean(poll && !isOver(poll) && (message.by === me.value || (!d.peer && moderates(d, 'DELETE_MESSAGES'))));
+}
+
+/** focusLog focuses the message list. Call it when the focused message is removed. */
+export const focusLog = () => document.querySelector<HTMLElement>('[role=log]')?.focus({ preventScroll: true });
+
+/** remove deletes messages for the current user only, on all their devices. */
+export function remove(conversation: number, seqs: number[]) {
+  const existing = log(conversation);
+  setTimeout(focusLog); // Deferred, because the closing menu first restores focus to the deleted message.
+  existing.value = without(existing.value, seqs);
+  void enqueue('Messages.Delete', { conversation_id: conversation, seqs });
+}

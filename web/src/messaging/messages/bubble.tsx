@@ -1,0 +1,346 @@
+// Renders a message bubble.
+
+import { mayBeSent } from '@kith/sdk/core';
+import { connected as online } from '../../api/socket.ts';
+import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
+import { loadChatScreens } from '../../components/loaders/encryption.tsx';
+import { botUsername, hasPosts, isService, type Dialog } from '../../store/dialog.ts';
+import { type Message, find } from '@kith/sdk/log';
+import { resend, discard, pending, uploading, type OutboxItem } from '../../store/outbox.ts';
+import { dialog, log, me, nameOf, person } from '../../store/state.ts';
+import { answersModule } from '../../components/loaders/assistant.tsx';
+import { commandSender } from '../../components/loaders/bots.ts';
+import { loadChatCalls } from '../../components/loaders/calls.ts';
+import { LinkCard } from '../cards/link-card.tsx';
+import { Ticks } from '../../components/read-status.tsx';
+import { authorOf } from '../../store/titles.ts';
+import { captionOf, refOf } from '../../store/message-content.ts';
+import { AttachmentFrame, frameOf } from '../files/frame.tsx';
+import { Views } from './views.tsx';
+import { StickerFrame, stickerOf } from '../stickers/entry.tsx';
+import { hue, isBundledImage } from '../../ui/avatar.tsx';
+import { Icon } from '../../ui/icons.tsx';
+import { Lazy } from '../../ui/lazy.tsx';
+import { UserBadge } from '../../ui/badge.tsx';
+import { openMenu } from '../../ui/menu.tsx';
+import { openPerson } from '../../components/loaders/profiles.tsx';
+import { toChat } from '../../route.ts';
+import { formatTime, formatDateTime, t } from '../../i18n/index.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../../components/loaders/translate.ts';
+import { messageMenu } from './actions.tsx';
+import { selectionHandlers } from './selection.ts';
+import { IsolatedText, PreviewText } from '../../components/text/bidi.tsx';
+import { previewText } from '../../components/text/preview.ts';
+import { asMessage, Poll } from './poll.tsx';
+import { isPoll } from './polls.ts';
+import { Reactions } from './reactions.tsx';
+import { hostOf, maskSpoilers } from '../../components/text/spans.ts';
+import { MessageText, type TextActions } from '../../components/text/message-text.tsx';
+
+interface BubbleProps {
+  dialog: Dialog;
+  message: Message;
+  named: boolean;
+  read?: boolean;
+}
+
+export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
+  const conversation = d.conversation_id!;
+  const edit =
+    message.by === me.value && pending('Messages.Edit', conversation).findLast((s) => s.request.seq === message.seq);
+  const body = edit ? { ...message.body, content: edit.request.content, edited_at: edit.at } : message.body;
+  const open = (e: Event) => messageMenu(e, d, message);
+  const by = authorOf(d, message);
+  const going = !online.value && pending('Messages.Revoke', conversation).some((s) => s.request.seq === message.seq);
+  if (body.revoked || !body.content || going) {
+    return (
+      <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>
+        {body.revoked ? t.deleted : going ? t.willBeDeleted : t.cannotSee}
+      </div>
+    );
+  }
+  const { status, ttl_seconds } = body as LocalMessage;
+  if (status)
+    return (
+      <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>
+        <span class="sr">{`${by}, ${formatTime(message.at)}: `}</span>
+        <Lazy load={loadChatScreens} name="Undecrypted" props={{ status }} quiet />
+      </div>
+    );
+  const trusted = d.side !== 'ASKED'; // Don't load media until the message request is accepted.
+  const imageUrl = trusted ? bundledImageOf(body) : undefined;
+  const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
+  const preview = body.content.text?.preview;
+  const sticker = (trusted || body.content.sticker?.pack === 'builtin') && stickerOf(body.content);
+  const onCommand = commandSender(d, message.by);
+  const Generated = body.generated && answersModule()?.GeneratedMessage;
+  return (
+    <div
+      class={`bubble ${imageUrl ? 'photo' : (frame?.kind ?? '')}`}
+      style={frame?.style}
+      data-seq={message.seq}
+      tabIndex={-1}
+      data-item
+      {...opens(open)}
+      {...selectionHandlers(conversation, message)}
+    >
+      <span class="sr">{`${by}, ${formatTime(message.at)}: `}</span>
+      {named && message.by && (
+        <button
+          class="by"
+          style={{ '--h': hue(message.by) }}
+          dir="auto"
+          tabIndex={-1}
+          aria-hidden="true"
+          onClick={() => void openPerson(message.by!)}
+        >
+          <span class="truncate">{by}</span>
+          <UserBadge of={person(message.by)} />
+        </button>
+      )}
+      {!isService(d) && (body.system || (named && !message.by && !hasPosts(d))) && (
+        <span class="from" aria-hidden="true">
+          {by}
+        </span>
+      )}
+      {body.forwarded && (
+        <span class="from">{body.forwarded.by ? t.forwardedFrom(nameOf(person(body.forwarded.by))) : t.forwarded}</span>
+      )}
+      {body.via_bot && <span class="from">{t.viaBot(botUsername(body.via_bot))}</span>}
+      {body.reply_to && <Quote conversation={conversation} message={body} />}
+      {Generated ? (
+        <Generated conversation={conversation} message={message} />
+      ) : isPoll(body) ? (
+        <Poll dialog={d} message={message} />
+      ) : sticker ? (
+        <StickerFrame sticker={sticker} place={{ conversation_id: conversation, seq: message.seq }} />
+      ) : body.content.location || body.content.live ? (
+        <div class="embed">
+          <Lazy
+            load={place}
+            name="LocationMessage"
+            props={{ content: body.content, conversation, seq: message.seq }}
+            quiet
+          />
+        </div>
+      ) : body.content.invoice || body.content.payment_receipt ? (
+        <div class="embed">
+          <Lazy
+            load={() => import('../../automation/bots/payment-message.tsx')}
+            name="PaymentMessage"
+            props={{ dialog: d, message }}
+            quiet
+          />
+        </div>
+      ) : body.content.call ? (
+        <div class="call-frame">
+          <Lazy
+            load={loadChatCalls}
+            name="CallRecordMessage"
+            props={{ dialog: d, record: body.content.call, mine: message.by === me.value }}
+            quiet
+          />
+        </div>
+      ) : body.content.link ? (
+        <LinkCard
+          link={trusted ? body.content.link : { url: body.content.link.url }}
+          conversation={conversation}
+          seq={message.seq}
+        />
+      ) : body.content.shared_post && trusted ? (
+        <div class="embed post-embed">
+          <Lazy load={shared} name="SharedPost" props={body.content.shared_post} quiet />
+        </div>
+      ) : frame ? (
+        <AttachmentFrame content={body.content} conversation={conversation} message={message} onCommand={onCommand} />
+      ) : (
+        <Content message={body} imageUrl={imageUrl} onCommand={onCommand} />
+      )}
+      {isRequested(d, message.seq, true) && (
+        <Lazy
+          load={loadTranslationView}
+          name="MessageTranslation"
+          props={{ conversation, seq: message.seq, content: message.body.content!, chosen: true, audio: true }}
+          quiet
+        />
+      )}
+      {trusted && preview && (
+        <LinkCard link={preview} conversation={conversation} seq={edit ? undefined : message.seq} />
+      )}
+      {(isRequested(d, message.seq) || (isRequested(d) && message.by !== me.value)) && isTranslatable(d, body) && (
+        <Lazy
+          load={loadTranslationView}
+          name="MessageTranslation"
+          props={{
+            conversation,
+            seq: message.seq,
+            content: message.body.content!,
+            chosen: isRequested(d, message.seq),
+          }}
+          quiet
+        />
+      )}
+      <span class="timestamp" title={formatDateTime(message.at)}>
+        {body.generated && !body.generated.notice && (
+          <>
+            <Icon name="ask" small />
+            <span>{t.generated}</span>·
+          </>
+        )}
+        {hasPosts(d) && <Views conversation={conversation} seq={message.seq} />}
+        {Boolean(body.auto_delete_seconds || ttl_seconds) && (
+          <>
+            <Icon name="hourglass" small />
+            <span class="sr">{t.deletesItself}</span>
+          </>
+        )}
+        <time dateTime={new Date(message.at).toISOString()}>
+          {body.edited_at ? `${t.edited} ` : ''}
+          {formatTime(message.at)}
+        </time>
+        {edit ? <Icon name="clock" small /> : <Ticks read={read} />}
+      </span>
+      <Reactions conversation={conversation} seq={message.seq} disabled={d.visitor} />
+      {trusted && body.markup?.kind === 'INLINE_KEYBOARD' && (
+        <Lazy
+          load={() => import('../../automation/bots/keyboard.tsx')}
+          name="InlineKeyboard"
+          props={{ dialog: d, message }}
+          quiet
+        />
+      )}
+      <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
+    </div>
+  );
+}
+
+const contact = () => import('../cards/contact-card.tsx');
+const place = () => import('../../location/live/message.tsx');
+const shared = () => import('../../community/tribes/shared-post.tsx');
+
+/** opens returns the handlers that open a message's menu on right-click or Enter. */
+const opens = (menu: (e: Event) => void) => ({
+  onContextMenu: menu,
+  onKeyDown(e: KeyboardEvent) {
+    if (e.key === 'Enter' && e.target === e.currentTarget) menu(e);
+  },
+});
+
+/** bundledImageOf returns the URL of a message's image if that image ships with the app. */
+function bundledImageOf(message: Message['body']): string | undefined {
+  const ref = message.content?.image?.media?.ref;
+  return isBundledImage(ref) ? ref : undefined;
+}
+
+/** Content renders a contact, a bundled image or text, and falls back to a one-line preview for other content. */
+function Content({ message, imageUrl, onCommand }: { message: Message['body']; imageUrl?: string } & TextActions) {
+  const text = message.content?.text;
+  if (message.content?.contact)
+    return (
+      <div class="contact-card">
+        <Lazy load={contact} name="ContactCard" props={message.content.contact} quiet />
+      </div>
+    );
+  if (imageUrl)
+    return (
+      <>
+        <img src={imageUrl} alt={t.photo} />
+        <span class="message-text" dir="auto">
+          {message.content?.image?.caption}
+        </span>
+      </>
+    );
+  const url = refOf(message.content) ?? '';
+  // Loading a file from another server would reveal the reader's IP address.
+  if (hostOf(url)) return <LinkCard link={{ url, title: previewText(message) }} />;
+  return text ? (
+    <MessageText said={text} onCommand={onCommand} />
+  ) : (
+    <span class="message-text soft">{previewText(message)}</span>
+  );
+}
+
+/** Quote previews and links to the message being replied to. */
+export function Quote({ conversation, message }: { conversation: number; message: Message['body'] }) {
+  const seq = message.reply_to!;
+  const original = find(log(conversation).value, seq);
+  const by = message.replied_by ?? original?.by;
+  const body = message.replied ?? original?.body;
+  const words = maskSpoilers(body?.content?.text);
+  const part =
+    words && message.quote_length ? excerpt(words, message.quote_offset ?? 0, message.quote_length) : undefined;
+  const who = by
+    ? by === me.value
+      ? t.you_
+      : nameOf(person(by))
+    : body && !body.revoked && !hasPosts(dialog(conversation)) && t.deletedAccount;
+  return (
+    <a class="quote" tabIndex={-1} href={toChat(conversation, seq)}>
+      <span class="sr">{t.goToAnswered}: </span>
+      {who && <b dir="auto">{who}</b>}
+      <span class="truncate" dir="auto">
+        {part ? <IsolatedText text={part} /> : <PreviewText message={body} />}
+      </span>
+    </a>
+  );
+}
+
+/** excerpt returns a substring, with an ellipsis at each end where text was cut. */
+const excerpt = (text: string, from: number, length: number) =>
+  `${from ? '…' : ''}${text.slice(from, from + length)}${from + length < text.length ? '…' : ''}`;
+
+/** UnsentMessage renders a pending or failed message. */
+export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'> }) {
+  const { content, reply } = sending.request;
+  const { error, held, parts } = sending;
+  const frame = parts && frameOf(content!);
+  const text = content?.text?.text ?? captionOf(content);
+  const files = () => import('../files/send.ts');
+  const choose = (e: Event) =>
+    openMenu(e, t.messageMenu, [
+      Boolean(error) && { icon: 'send', name: t.tryAgain, act: () => resend(sending.id) },
+      Boolean(error) &&
+        (frame?.kind === 'media' || Boolean(content?.file && uploading(sending) && parts![0]!.mode !== 'original')) && {
+          icon: 'file',
+          name: t.sendOriginal,
+          act: async () => (await files()).confirmOriginals(sending),
+        },
+      Boolean(text) && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
+      Boolean(error || held || uploading(sending)) && {
+        icon: 'bin',
+        name: t.discard,
+        bad: true,
+        act: async () => (parts ? (await files()).cancel(sending.id) : discard(sending.id)),
+      },
+    ]);
+  return (
+    <div class={`bubble ${frame?.kind ?? ''}`} style={frame?.style} tabIndex={-1} data-item {...opens(choose)}>
+      {reply?.seq && <Quote conversation={sending.request.conversation_id!} message={{ reply_to: reply.seq }} />}
+      {frame ? (
+        <AttachmentFrame content={content!} conversation={sending.request.conversation_id!} sending={sending} />
+      ) : content?.sticker ? (
+        <StickerFrame sticker={content.sticker} />
+      ) : content && isPoll({ content }) ? (
+        <Poll dialog={dialog(sending.request.conversation_id!)!} message={asMessage(content, sending.at)} />
+      ) : (
+        <Content message={{ content }} imageUrl={bundledImageOf({ content })} />
+      )}
+      <LinkCard link={content?.text?.preview} />
+      {error && <span class="from refused">{error.message}</span>}
+      <span class="timestamp">
+        {error ? (
+          <button class="retry" tabIndex={-1} onClick={choose}>
+            <Icon name="warn" small />
+            {mayBeSent(sending) ? t.tryAgain : t.notSent}
+          </button>
+        ) : (
+          <>
+            <Icon name="clock" small />
+            <span class="sr">{t.sending}</span>
+          </>
+        )}
+      </span>
+      <button class="icon message-menu" aria-label={t.messageMenu} tabIndex={-1} onClick={choose} />
+    </div>
+  );
+}

@@ -1,0 +1,218 @@
+// Groups consecutive messages from one sender under a single avatar, if they are less than 5 minutes
+// apart.
+
+import type { ComponentChildren } from 'preact';
+import { useMemo, useRef } from 'preact/hooks';
+import type { GroupActivity } from '@kith/sdk/types';
+import { loadBotStart } from '../../components/loaders/bots.ts';
+import { loadChatScreens } from '../../components/loaders/encryption.tsx';
+import { hasPosts, isBot, isService, type Dialog } from '../../store/dialog.ts';
+import { isEncrypted } from '../../store/encrypted.ts';
+import type { Message } from '@kith/sdk/log';
+import type { OutboxItem } from '../../store/outbox.ts';
+import { me, nameOf, person } from '../../store/state.ts';
+import { openMissed } from '../../components/loaders/catchup.ts';
+import { readThrough, wasRead } from '../../components/read-status.tsx';
+import { isGroupOrChannel } from './activity.ts';
+import { PersonAvatar } from '../../ui/avatar.tsx';
+import { Lazy } from '../../ui/lazy.tsx';
+import { openPerson } from '../../components/loaders/profiles.tsx';
+import { formatDate, sameDay, t } from '../../i18n/index.ts';
+import { Bubble, UnsentMessage } from './bubble.tsx';
+
+const pause = 5 * 60_000;
+/** Minimum number of unread messages for offering a summary. This is more than fits on one screen. */
+const many = 12;
+
+/**
+ * UnreadRange describes the messages that were unread when the chat was opened. Their divider stays until
+ * the chat is closed.
+ */
+export interface UnreadRange {
+  after: number;
+  count: number;
+}
+
+interface Props {
+  dialog: Dialog;
+  rows: Message[];
+  activity?: GroupActivity[];
+  unsent: OutboxItem<'Messages.Send'>[];
+  fresh?: UnreadRange;
+}
+
+export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Props) {
+  // Every event replaces the dialog. Memoize it, so that bubbles rerender only when a field that they use
+  // changes.
+  const d = useMemo(() => dialog, [dialog.conversation_id, dialog.info, dialog.peer, dialog.side]);
+  const through = readThrough(dialog);
+  const keyOf = useKeys();
+  const out: ComponentChildren[] = [];
+  const group = !d.peer;
+  const signed = (m: Message) => group && !m.body.system && (m.by || !hasPosts(d));
+  const line = fresh ? rows.findIndex((m) => m.seq > fresh.after && m.by !== me.value && !m.body.revoked) : -1;
+  let lastAt = 0;
+  const showDay = (at: number, seq: number) => {
+    if (!sameDay(lastAt, at))
+      out.push(
+        <li class="day" key={`day ${seq}`}>
+          <time dateTime={new Date(at).toISOString().slice(0, 10)}>{formatDate(at)}</time>
+        </li>,
+      );
+    lastAt = at;
+  };
+  const changes = [...activity]; // The changes that are not rendered yet.
+  const changedBefore = (seq: number) => (changes[0]?.seq ?? Infinity) < seq;
+  const showActivity = (before: number) => {
+    while (changedBefore(before)) {
+      const { at = 0, seq = 0 } = changes[0]!;
+      const props = { items: [changes.shift()!], channel: hasPosts(d), encrypted: isEncrypted(d.conversation_id) };
+      while (changedBefore(before) && sameDay(at, changes[0]!.at!)) props.items.push(changes.shift()!);
+      showDay(at, seq);
+      out.push(
+        <Lazy
+          key={seq}
+          load={() => import('../../chats/groups/activity-lines.tsx')}
+          name="ActivityLines"
+          props={props}
+          quiet
+        />,
+      );
+    }
+  };
+  for (let i = 0; i < rows.length; ) {
+    const first = rows[i]!;
+    showActivity(first.seq);
+    showDay(first.at, first.seq);
+    if (i === line)
+      out.push(
+        <li class="new" key="new">
+          {t.newMessages(fresh!.count)}
+        </li>,
+      );
+    if (i === line && fresh!.count >= many && !isEncrypted(d.conversation_id)) {
+      out.push(
+        <li class="summary-prompt" key="sum">
+          <button
+            class="button little"
+            aria-haspopup="dialog"
+            onClick={() => void openMissed(d.conversation_id!, fresh!.after)}
+          >
+            {t.whatMissed}
+          </button>
+        </li>,
+      );
+    }
+    let end = i + 1;
+    while (end < rows.length && end !== line && goesOn(rows[end - 1]!, rows[end]!) && !changedBefore(rows[end]!.seq))
+      end++;
+    const turn = rows.slice(i, end);
+    const mine = first.by === me.value;
+    const last = end === rows.length && mine && !changes.length ? unsent : [];
+    out.push(
+      <li
+        class={
+          mine
+            ? 'message-group mine'
+            : first.body.system && !isService(d)
+              ? 'message-group no-avatar system'
+              : signed(first)
+                ? 'message-group'
+                : 'message-group no-avatar'
+        }
+        key={keyOf(turn)}
+      >
+        {!mine && signed(first) && <AuthorAvatar id={first.by ?? ''} />}
+        <div class="message-stack">
+          {turn.map((m, n) => (
+            <Bubble
+              key={m.seq}
+              dialog={d}
+              message={m}
+              named={!mine && group && n === 0}
+              read={wasRead(d, m, through)}
+            />
+          ))}
+          {last.map((s) => (
+            <UnsentMessage key={s.id} sending={s} />
+          ))}
+        </div>
+      </li>,
+    );
+    i = end;
+  }
+  const endsWithOwn = rows.at(-1)?.by === me.value && !changes.length;
+  showActivity(Infinity);
+  if (unsent.length && !endsWithOwn) {
+    out.push(
+      <li class="message-group mine" key="unsent">
+        <div class="message-stack">
+          {unsent.map((s) => (
+            <UnsentMessage key={s.id} sending={s} />
+          ))}
+        </div>
+      </li>,
+    );
+  }
+  if (isEncrypted(d.conversation_id) && !rows.length && !unsent.length && !dialog.state?.last)
+    out.unshift(
+      <Lazy
+        key="intro"
+        load={loadChatScreens}
+        name="EncryptedIntro"
+        props={{ conversation: d.conversation_id! }}
+        quiet
+      />,
+    );
+  if (isGroupOrChannel(d) && !d.visitor && !rows.length && !unsent.length && !dialog.state?.last)
+    out.push(
+      <Lazy
+        key="empty"
+        load={() => import('../../chats/groups/invite-buttons.tsx')}
+        name="EmptyGroup"
+        props={{ dialog: d }}
+        quiet
+      />,
+    );
+  if (!out.length && isBot(d.peer) && !dialog.state?.last)
+    return <Lazy load={loadBotStart} name="BotIntro" props={{ id: d.peer! }} quiet />;
+  if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
+  return <>{out}</>;
+}
+
+/**
+ * useKeys gives each message group a key that stays stable as messages are added or removed at either end.
+ * A new key would remount the group, losing focus and stopping playback.
+ */
+function useKeys() {
+  const keys = useRef(new Map<number, object>()); // Group keys by message seq.
+  const [old, now, taken] = [keys.current, (keys.current = new Map()), new Set()];
+  return (turn: Message[]) => {
+    const key = turn.map((m) => old.get(m.seq)).find((k) => k && !taken.has(k)) ?? {};
+    taken.add(key);
+    for (const m of turn) now.set(m.seq, key);
+    return key;
+  };
+}
+
+function AuthorAvatar({ id }: { id: string }) {
+  if (!id)
+    return (
+      <span class="author-avatar">
+        <PersonAvatar id="" size={34} />
+      </span>
+    );
+  return (
+    <button
+      class="author-avatar"
+      tabIndex={-1}
+      aria-label={t.profileOf(nameOf(person(id)))}
+      onClick={() => void openPerson(id)}
+    >
+      <PersonAvatar id={id} size={34} />
+    </button>
+  );
+}
+
+const goesOn = (a: Message, b: Message) =>
+  a.by === b.by && a.body.system === b.body.system && b.at - a.at < pause && sameDay(a.at, b.at);

@@ -1,0 +1,40 @@
+// Labels forwarded and AI-generated content. Every view of a post, comment or excerpt must show these
+// labels.
+
+import type { Forwarded, Generated } from '@kith/sdk/types';
+import { Icon } from '../../ui/icons.tsx';
+import { nameOf, person } from '../../store/state.ts';
+import { t } from '../../i18n/index.ts';
+import './origin.css';
+
+/** Messages provide full origin details; search results and quotes provide only booleans. */
+interface OriginInfo {
+  forwarded?: Forwarded | boolean;
+  generated?: Generated | boolean;
+}
+
+/**
+ * Origin renders the labels above the text. With `inline`, they precede the text on the same line and omit
+ * the original author.
+ */
+export function Origin({ of: { forwarded, generated }, inline }: { of: OriginInfo; inline?: boolean }) {
+  const by = !inline && typeof forwarded === 'object' && forwarded.by;
+  const made = typeof generated === 'object' ? !generated.notice : generated;
+  if (!forwarded && !made) return null;
+  return (
+    <span class={inline ? 'origin inline' : 'origin'} dir={inline ? 'auto' : undefined}>
+      {forwarded && (
+        <span>
+          <Icon name="forward" small />
+          {by ? t.forwardedFrom(nameOf(person(by))) : t.forwarded}{' '}
+        </span>
+      )}
+      {made && (
+        <span>
+          <Icon name="ask" small />
+          {t.generated}{' '}
+        </span>
+      )}
+    </span>
+  );
+}

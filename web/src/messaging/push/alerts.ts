@@ -1,0 +1,137 @@
+// Announces new messages in an open tab, with a sound and a notification. It watches the chat list instead of
+// events, so it also covers a new chat's first message, encrypted chats and messages that a reconnect fetches.
+
+import { effect, untracked } from '@preact/signals';
+import type { Message } from '@kith/sdk/log';
+import { authorOf, titleOf } from '../../store/titles.ts';
+import { isSecret } from '../../store/encryption.ts';
+import { previewText } from '../../components/text/preview.ts';
+import { navigate, route, toChat } from '../../route.ts';
+import { hasPosts, type Dialog } from '../../store/dialog.ts';
+import { dialogs, me, person } from '../../store/state.ts';
+import { serverNow } from '../../store/time.ts';
+import { playTone } from '../../ui/tones.ts';
+import { previewLevel, shouldAlert } from './alert-rules.ts';
+import { closeNotifications, permission, push, pushActive } from './device.ts';
+import { notificationsEnabled, soundEnabled } from './preferences.ts';
+import { strings } from './strings.ts';
+import type { PushPayload } from './types.ts';
+
+/** Messages are not announced if they predate the page, or are older than this, as after a laptop wakes up. In ms. */
+const maxAge = 2 * 60_000;
+
+/**
+ * How long a tab waits before it announces a message, in ms. Meanwhile, the message can be decrypted, or read in
+ * another tab. The focused tab goes first. An untouched one goes last, because the browser may block its sound.
+ */
+const delays = { focused: 300, touched: 600, untouched: 1500 };
+
+/** How long a tab holds a message's lock, in ms. This exceeds the delays, so the other tabs skip the message. */
+const lockPeriod = 5000;
+
+/** The shortest time between two sounds, in ms. */
+const soundInterval = 1000;
+
+/** The last message and the number of mentions that this tab has seen in each chat. */
+const seen = new Map<number, { seq: number; mentions: number }>();
+
+/** The notifications that this tab shows, by chat. */
+const shown = new Map<number, { seq: number; close(): void }>();
+
+const lastOf = (dialog?: Dialog) => dialog?.state?.last as Message | undefined;
+
+effect(() => {
+  const all = dialogs.value;
+  untracked(() => {
+    for (const dialog of all.values()) noticeNewMessage(dialog);
+    for (const [conversation, notification] of shown) {
+      if (!isOutdated(notification.seq, all.get(conversation))) continue;
+      notification.close();
+      shown.delete(conversation);
+    }
+  });
+});
+
+function noticeNewMessage(dialog: Dialog) {
+  const conversation = dialog.conversation_id!;
+  const last = lastOf(dialog);
+  const mentions = dialog.state?.mentions ?? 0;
+  const before = seen.get(conversation);
+  seen.set(conversation, { seq: Math.max(last?.seq ?? 0, before?.seq ?? 0), mentions });
+  if (!last || last.by === me.value || last.seq <= (before?.seq ?? 0)) return;
+  const isOld = serverNow() - last.at > Math.min(maxAge, performance.now());
+  if (isOld && !(before && isSecret(conversation))) return; // A secret message has the sender's time, which may be wrong.
+  const touched = navigator.userActivation?.hasBeenActive;
+  const delay = document.hasFocus() ? delays.focused : touched ? delays.touched : delays.untouched;
+  const mentioned = mentions > (before?.mentions ?? 0);
+  setTimeout(() => inOneTab(`${conversation} ${last.seq}`, () => announce(conversation, mentioned)), delay);
+}
+
+/** isOutdated reports whether a notification's message has been read or deleted. */
+function isOutdated(seq: number, dialog?: Dialog) {
+  const last = lastOf(dialog);
+  return !last || !dialog?.state?.unread || last.seq < seq || Boolean(last.seq === seq && last.body.revoked);
+}
+
+function inOneTab(key: string, act: () => void) {
+  if (!navigator.locks) return act(); // Web Locks require HTTPS or localhost.
+  void navigator.locks.request(`kith-alert ${me.value} ${key}`, { ifAvailable: true }, async (lock) => {
+    if (!lock) return;
+    act();
+    await new Promise((resolve) => setTimeout(resolve, lockPeriod));
+  });
+}
+
+function announce(conversation: number, mentioned: boolean) {
+  const dialog = dialogs.value.get(conversation);
+  if (!dialog || !shouldAlert(dialog, mentioned, push.value?.settings ?? {}, serverNow())) return;
+  const last = lastOf(dialog)!;
+  const focused = document.hasFocus() && !document.hidden;
+  const isOpen = route.value.at === 'chat' && route.value.conversation === conversation;
+  if ((focused && isOpen) || (last.by && person(last.by).blocked)) return;
+  if (soundEnabled.value && !last.body.silent) playSound();
+  if (!focused && notificationsEnabled.value && permission.value === 'granted' && !pushActive.value)
+    showNotification(dialog, last);
+}
+
+let lastSoundAt = -Infinity;
+
+function playSound() {
+  if (performance.now() - lastSoundAt < soundInterval) return;
+  lastSoundAt = performance.now();
+  const stop = playTone('message');
+  setTimeout(stop, soundInterval); // A tone that the browser has blocked must not play later.
+}
+
+function notificationText(dialog: Dialog, last: Message): [title: string, body: string] {
+  const level = previewLevel(dialog, push.value?.settings ?? {});
+  if (level === 'NOTHING') return ['Kith', strings.newMessage];
+  // The system keeps notifications, so they must not outlive a disappearing message.
+  const text = level === 'SENDER' || last.body.auto_delete_seconds ? strings.newMessage : previewText(last.body);
+  return [titleOf(dialog), dialog.peer || hasPosts(dialog) ? text : `${authorOf(dialog, last)}: ${text}`];
+}
+
+function showNotification(dialog: Dialog, last: Message) {
+  const conversation = dialog.conversation_id!;
+  const [title, body] = notificationText(dialog, last);
+  const tag = `c:${conversation}`;
+  const options = { tag, body, icon: '/art/icon-192.png', silent: true };
+  shown.get(conversation)?.close(); // Replacing a notification would not show it again.
+  try {
+    const notification = new Notification(title, options);
+    notification.onclick = () => {
+      focus();
+      navigate(toChat(conversation));
+    };
+    shown.set(conversation, { seq: last.seq, close: () => notification.close() });
+  } catch {
+    // On phones, only the service worker can show notifications. It also handles the click.
+    const data: PushPayload = { type: 'show', tag, conversation_id: conversation, seq: last.seq };
+    void navigator.serviceWorker?.ready.then((worker) => worker.showNotification(title, { ...options, data }));
+    shown.set(conversation, { seq: last.seq, close: () => void closeNotifications((other) => other.tag === tag) });
+  }
+}
+
+addEventListener('pagehide', () => {
+  for (const notification of shown.values()) notification.close(); // A click could no longer open its chat.
+});

@@ -1,0 +1,33 @@
+import { signal } from '@preact/signals';
+import { expect, test, vi } from 'vitest';
+import type { FoundMessage } from '@kith/sdk/types';
+
+let comments = [1, 2, 3];
+const call = vi.fn(async (method: string, { cursor }: { cursor: string }) => {
+  const at = Number(cursor); // Each page has one comment.
+  const found: FoundMessage[] = [{ conversation_id: 1, seq: 1, thread_id: 2, comment: comments[at] }];
+  return method === 'Search.Names' || method === 'MemberDirectory.Search'
+    ? {}
+    : { found, cursor: at + 1 < comments.length ? `${at + 1}` : undefined };
+});
+vi.doMock('../../api/socket.ts', () => ({ connected: signal(true), call }));
+vi.doMock('../../store/sync.ts', () => ({ onEvent: () => () => {} }));
+vi.doMock('../../route.ts', () => ({}));
+const { searchText } = await import('../../store/search.ts');
+const { loadMore, recheck, results } = await import('./results.ts');
+const shown = () => results.value?.hits.map((hit) => hit.comment);
+
+test('a deleted comment leaves results that are open, and the pages that were loaded stay', async () => {
+  searchText.value = 'kayak';
+  await vi.waitFor(() => expect(shown()).toEqual([1]));
+  loadMore();
+  await vi.waitFor(() => expect(shown()).toEqual([1, 2]));
+  comments = [1, 3];
+  recheck();
+  await vi.waitFor(() => expect(shown()).toEqual([1, 3]));
+
+  call.mockRejectedValueOnce({ code: 'overloaded' });
+  recheck();
+  await new Promise((resolve) => setTimeout(resolve, 5));
+  expect([shown(), results.value?.refused]).toEqual([[1, 3], undefined]);
+});

@@ -1,0 +1,93 @@
+// Building blocks for the forms of cases.
+
+import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { useRef } from 'preact/hooks';
+import { randomId } from '../../api/session.ts';
+import type { KithError, Method, Reply, Request } from '../../api/socket.ts';
+import { Icon, type IconName } from '../../ui/icons.tsx';
+import { RowLabel } from '../../ui/rows.tsx';
+import { errorText, request } from './api.ts';
+import './cases.css';
+
+/** The server's limit for a message or statement, in characters. */
+export const maxTextLength = 4096;
+
+/**
+ * useCommand sends one command at a time. `run` returns the response, or undefined on failure, and `error`
+ * then shows why. It bypasses the outbox, so that a decision is never applied long after it was made.
+ * Repeating a command after a transient error reuses its request ID.
+ */
+export function useCommand() {
+  const busy = useSignal(false);
+  const error = useSignal('');
+  const attempt = useRef({ command: '', id: '' });
+  async function run<M extends Method>(method: M, body: Omit<Request<M>, 'request_id'>): Promise<Reply<M> | undefined> {
+    if (busy.value) return;
+    busy.value = true;
+    error.value = '';
+    const command = method + JSON.stringify(body);
+    const id = attempt.current.command === command ? attempt.current.id : randomId();
+    attempt.current.command = '';
+    try {
+      return await request(method, { ...body, request_id: id } as Request<M>);
+    } catch (e) {
+      if ((e as KithError).retryable) attempt.current = { command, id };
+      error.value = errorText(e);
+    } finally {
+      busy.value = false;
+    }
+  }
+  return { run, busy: busy.value, error: <FormError text={error.value} /> };
+}
+
+export const FormError = ({ text }: { text: string }) =>
+  text ? (
+    <p class="small error-text form-error" role="alert">
+      {text}
+    </p>
+  ) : null;
+
+interface TextAreaProps {
+  label: string;
+  value: string | undefined;
+  set: (value: string) => void;
+  required?: boolean;
+  rows?: number;
+  maxLength?: number;
+}
+
+export const TextArea = ({ label, value = '', set, required, rows = 3, maxLength = maxTextLength }: TextAreaProps) => (
+  <label class="field tall">
+    <textarea
+      rows={rows}
+      maxLength={maxLength}
+      required={required}
+      dir="auto"
+      placeholder={label}
+      aria-label={label}
+      value={value}
+      onInput={(e) => set(e.currentTarget.value)}
+    />
+  </label>
+);
+
+interface HelpRowProps {
+  icon: IconName;
+  name: string;
+  hint?: string;
+  onClick: () => void;
+  children?: ComponentChildren;
+}
+
+/** HelpRow is a row of the "Help and support" page. */
+export const HelpRow = ({ icon, name, hint, onClick, children }: HelpRowProps) => (
+  <li>
+    <button class="wide help-row" onClick={onClick}>
+      <Icon name={icon} />
+      <RowLabel name={name} hint={hint} />
+      {children}
+      <Icon name="next" small />
+    </button>
+  </li>
+);

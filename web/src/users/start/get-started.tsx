@@ -1,0 +1,68 @@
+// Replaces the chat list while the user has no chats.
+
+import { openNewChat, Row } from '../../chats/dialogs/list.tsx';
+import { invitations } from '../../store/invitations.ts';
+import { t } from '../../i18n/index.ts';
+import { navigate, toTribe } from '../../route.ts';
+import { requests } from '../../store/state.ts';
+import { discoveryEnabled } from '../../community/tribes/discovery.ts';
+import { Icon } from '../../ui/icons.tsx';
+import { rovingTabIndex } from '../../ui/keyboard.ts';
+import { ActionRow } from './action-row.tsx';
+import { ShareLinkRow } from './share-link.tsx';
+import { strings } from './strings.ts';
+
+/** The other message requests are in their folder. */
+const maxRequests = 3;
+
+export function GetStarted() {
+  return (
+    <div class="get-started scroll">
+      {requests.value.length > 0 && (
+        <ul class="dialogs" {...rovingTabIndex}>
+          {requests.value.slice(0, maxRequests).map((d) => (
+            <li key={d.conversation_id}>
+              <Row dialog={d} />
+            </li>
+          ))}
+        </ul>
+      )}
+      {!requests.value.length && !invitations.value.length && (
+        <div class="empty-state">
+          <Icon name="chats" />
+          <h2>{t.noChats}</h2>
+          <p class="small soft">{strings.getStarted}</p>
+        </div>
+      )}
+      <ul class="rows">
+        <ActionRow
+          icon="search"
+          name={strings.findPerson}
+          hint={strings.findPersonHint}
+          act={() => openNewChat(false)}
+        />
+        <ShareLinkRow />
+        <ActionRow
+          icon="people"
+          name={strings.createGroup}
+          hint={strings.createGroupHint}
+          act={() => openNewChat(true)}
+        />
+        <ActionRow
+          icon="globe"
+          name={strings.publicChats}
+          hint={strings.publicChatsHint}
+          act={() => navigate('#/public')}
+        />
+        {discoveryEnabled.value && (
+          <ActionRow
+            icon="tribes"
+            name={strings.discover}
+            hint={strings.discoverHint}
+            act={() => navigate(toTribe('discover'))}
+          />
+        )}
+      </ul>
+    </div>
+  );
+}
