@@ -14,7 +14,7 @@ import { enqueue, lastError } from '../../store/outbox.ts';
 import { serverNow, toDeviceDelay } from '../../store/time.ts';
 import { formatBytes, formatDateTime, t } from '../../i18n/index.ts';
 import { DeleteAccount } from './delete-account.tsx';
-import { downloadOwnExport } from '../../api/download.ts';
+import { downloadOwnExport } from '../../components/download.ts';
 import { strings } from './strings.ts';
 
 const stop = () => exportState.mutate('Accounts.StopExport', {});

@@ -5,7 +5,7 @@ import type { DataCopy } from '@kith/sdk/types';
 import { joinLabels, label } from '../cases/labels.ts';
 import type { CasePanelProps } from '../cases/types.ts';
 import { formatBytes, formatDateTime } from '../../i18n/index.ts';
-import { download } from '../../api/download.ts';
+import { download } from '../../components/download.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { DownloadButton } from './controls.tsx';
 import { describeScope } from './decisions.tsx';

@@ -8,7 +8,7 @@ import { HelpRow, TextArea, useCommand } from '../cases/forms.tsx';
 import { openOwnCase } from '../../components/loaders/cases.ts';
 import type { CasePanelProps } from '../cases/types.ts';
 import { formatDateTime, t } from '../../i18n/index.ts';
-import { downloadOwnExport } from '../../api/download.ts';
+import { downloadOwnExport } from '../../components/download.ts';
 import { useQuery } from '../../store/queries.ts';
 import { Radio, Rows } from '../../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../../ui/sheet.tsx';

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { httpCall } from '../../api/http.ts';
 import type { AppSetting } from '@kith/sdk/types';
 import { formatBytes, t } from '../../i18n/index.ts';
-import { download } from '../../api/download.ts';
+import { download } from '../../components/download.ts';
 import { navigate } from '../../route.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Rows } from '../../ui/rows.tsx';

@@ -1,7 +1,7 @@
 // Downloads data exports, which require an access token.
 
-import { session } from './session.ts';
-import { toApiError } from './socket.ts';
+import { session } from '../api/session.ts';
+import { toApiError } from '../api/socket.ts';
 import { language } from '../i18n/index.ts';
 
 /** download saves a ZIP file from the server, and calls `arrived` with the number of bytes received so far. */
