@@ -10,7 +10,7 @@ export interface Filters {
   kind?: SearchFilterKind;
   from?: string; // Author's user ID.
   within?: number; // Conversation ID.
-  when?: string; // See periods.ts.
+  when?: string; // See messaging/search/periods.ts.
 }
 
 /**

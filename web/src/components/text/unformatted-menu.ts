@@ -1,4 +1,4 @@
-// The menu of a Send button outside a chat's composer, which has a longer one in scheduled.tsx.
+// The menu of a Send button outside a chat's composer, which has a longer one.
 
 import { t } from '../../i18n/index.ts';
 import { openMenu } from '../../ui/menu.tsx';
