@@ -61,7 +61,8 @@ func newACMEServer(t *testing.T, lasts time.Duration) *acmeServer {
 	front := wfe.New(silent, store, va.New(silent, 0, proofPort, true, i.resolver(t), store), authority, nil, true, false, 1, 1)
 	server := httptest.NewTLSServer(front.Handler())
 	t.Cleanup(server.Close)
-	i.directory, i.roots = server.URL+wfe.DirectoryPath, filepath.Join(t.TempDir(), "roots.pem")
+	i.directory = server.URL + wfe.DirectoryPath
+	i.roots = filepath.Join(t.TempDir(), "roots.pem")
 	must(t, os.WriteFile(i.roots, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
 	i.trusted.AddCert(authority.GetRootCert(0).Cert)
 	return i

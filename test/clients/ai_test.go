@@ -25,7 +25,8 @@ func withAssistant(t *testing.T) (s *server, model *fake.Server, env []string) {
 	bob.post(t, "Profiles.Change", object{"first_name": "Bob"})
 	group := ann.group(t, nil, bob)
 	bob.say(t, group, "When does the ferry leave? It does at nine.")
-	return s, model, append(environment(), "KITH="+s.url(""), "TOKEN="+ann.token(t, "tool"), "STRANGER="+bob.token(t, "tool"), fmt.Sprint("CHAT=", group), "MODEL=sage")
+	return s, model, append(environment(), "KITH="+s.url(""), "TOKEN="+ann.token(t, "tool"),
+		"STRANGER="+bob.token(t, "tool"), fmt.Sprint("CHAT=", group), "MODEL=sage")
 }
 
 func runIn(t *testing.T, env []string, program string, args ...string) string {

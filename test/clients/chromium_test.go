@@ -119,12 +119,15 @@ func startBrowser() (b *browser, err error) {
 		flags = append(flags, "--no-sandbox") // Without it, it does not start for root.
 	}
 	shell, _ := exec.LookPath("chromium-headless-shell") // It is optional, and opens tabs much faster.
-	b.to, b.cmd = to, exec.Command(cmp.Or(shell, chromiumProgram), flags...)
+	b.to = to
+	b.cmd = exec.Command(cmp.Or(shell, chromiumProgram), flags...)
 	b.cmd.ExtraFiles = []*os.File{hears, says} // File descriptors 3 and 4 of the browser.
 	b.cmd.Env = append(environment(), "HOME="+b.dir)
 	// All processes of the browser inherit this, so Wait returns after the last one has
 	// ended.
-	b.cmd.Stdout, b.cmd.Stderr, b.cmd.WaitDelay = &b.log, &b.log, waitTimeout
+	b.cmd.Stdout = &b.log
+	b.cmd.Stderr = &b.log
+	b.cmd.WaitDelay = waitTimeout
 	if err = b.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", chromiumProgram, err)
 	}

@@ -66,7 +66,13 @@ func TestFeed_FailsWithoutServer(t *testing.T) {
 
 func feed(t *testing.T, s *server, websocket, log string, more ...string) string {
 	t.Helper()
-	args := append([]string{"feed", log, "--config", filepath.Join(s.dir, "kith.toml"), "--data-dir", s.data(), "--tenant", "plain", "--url", websocket}, more...)
+	args := append([]string{
+		"feed", log,
+		"--config", filepath.Join(s.dir, "kith.toml"),
+		"--data-dir", s.data(),
+		"--tenant", "plain",
+		"--url", websocket,
+	}, more...)
 	cmd := exec.CommandContext(timeoutContext(t), program, args...)
 	cmd.Env = environment()
 	out, err := cmd.CombinedOutput()

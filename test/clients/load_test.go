@@ -100,7 +100,8 @@ func TestLoad_ExplainsInvalidPlan(t *testing.T) {
 		"direct --spawn --dir /nowhere/at/all": "data directory",
 	} {
 		cmd := exec.CommandContext(timeoutContext(t), program, append([]string{"load"}, strings.Fields(args)...)...)
-		cmd.Env, cmd.Dir = environment(), t.TempDir()
+		cmd.Env = environment()
+		cmd.Dir = t.TempDir()
 		out, err := cmd.CombinedOutput()
 		if err == nil || !bytes.Contains(out, []byte("kith: ")) || !bytes.Contains(out, []byte(says)) {
 			t.Errorf("kith load %s ended with %v and said %s", args, err, out)

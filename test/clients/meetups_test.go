@@ -35,8 +35,13 @@ func newTestMeetup(t *testing.T, organiser *person, more object, members ...*per
 			t.Error(err)
 		}
 	})
-	more["conversation_id"], more["title"], more["description"], more["address"] = o.tribe, outingTitle, outingWords, "Pier 4, left"
-	more["zone"], more["starts"], more["ends"] = "Europe/Berlin", o.first.Format("2006-01-02T15:04"), o.first.Add(time.Hour).Format("2006-01-02T15:04")
+	more["conversation_id"] = o.tribe
+	more["title"] = outingTitle
+	more["description"] = outingWords
+	more["address"] = "Pier 4, left"
+	more["zone"] = "Europe/Berlin"
+	more["starts"] = o.first.Format("2006-01-02T15:04")
+	more["ends"] = o.first.Add(time.Hour).Format("2006-01-02T15:04")
 	o.seq = organiser.post(t, "Meetups.Create", more).number(t, "seq")
 	return o
 }
@@ -171,7 +176,14 @@ func TestCalendar_RecurrenceKeepsLocalTime(t *testing.T) {
 		"FREQ=MONTHLY;BYDAY=-1FR;COUNT=3": {onOrAfter(3, -6, time.Friday), onOrAfter(4, -6, time.Friday), onOrAfter(5, -6, time.Friday)},
 	} {
 		day := dates[0].Format(time.DateOnly)
-		ann.post(t, "Meetups.Create", object{"conversation_id": tribe, "title": rule, "recurrence": rule, "zone": "Europe/Berlin", "starts": day + "T19:00", "ends": day + "T20:00"})
+		ann.post(t, "Meetups.Create", object{
+			"conversation_id": tribe,
+			"title":           rule,
+			"recurrence":      rule,
+			"zone":            "Europe/Berlin",
+			"starts":          day + "T19:00",
+			"ends":            day + "T20:00",
+		})
 		for _, date := range dates {
 			want = append(want, date.Format("2006-01-02 15:04|")+rule+"||CONFIRMED|\n")
 		}
@@ -244,7 +256,13 @@ func TestCalendar_IsSecretAndRateLimited(t *testing.T) {
 	}
 	old, url := open(), open()
 	tribeAt := strings.LastIndex(url, "/") + 20
-	for _, wrong := range []string{old, url[:tribeAt] + "zz" + url[tribeAt+2:], strings.TrimSuffix(url, ".ics"), s.url("/calendar/" + strings.Repeat("_", 48) + ".ics"), s.url("/calendar/")} {
+	for _, wrong := range []string{
+		old,
+		url[:tribeAt] + "zz" + url[tribeAt+2:],
+		strings.TrimSuffix(url, ".ics"),
+		s.url("/calendar/" + strings.Repeat("_", 48) + ".ics"),
+		s.url("/calendar/"),
+	} {
 		if status, _, body := get(t, wrong); status != http.StatusNotFound || !strings.Contains(string(body), "calendar_not_found") {
 			t.Errorf("%s: status %d with %s, want 404", wrong, status, body)
 		}

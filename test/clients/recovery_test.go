@@ -30,7 +30,8 @@ func breaking(seed uint64) func() fault {
 		defer mu.Unlock()
 		f := fault{in: down, how: rst, after: leastBytes + dice.Int64N(mostBytes-leastBytes)}
 		if dice.IntN(4) == 0 {
-			f.in, f.after = up, f.after/4 // Clients send less than they receive.
+			f.in = up
+			f.after = f.after / 4 // Clients send less than they receive.
 		}
 		if dice.IntN(2) == 0 {
 			f.how = fin

@@ -31,7 +31,12 @@ func TestServiceMessages_SurviveKill(t *testing.T) {
 	})
 
 	began := time.Now()
-	sent, err := s.post(key, "ServiceMessages.Send", object{"category": "SECURITY", "audience": object{"everyone": true}, "title": "Notice", "text": "Read me."}, asJSON)
+	sent, err := s.post(key, "ServiceMessages.Send", object{
+		"category": "SECURITY",
+		"audience": object{"everyone": true},
+		"title":    "Notice",
+		"text":     "Read me.",
+	}, asJSON)
 	must(t, err)
 	progress := object{}
 	for progress.number(t, "recipients") < uint64(users/4) {

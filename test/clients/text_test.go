@@ -80,7 +80,12 @@ func TestContent_NewlinesDoNotBreakFraming(t *testing.T) {
 			if _, err := phone.call(timeoutContext(t), "Groups.Create", object{"request_id": "no", "name": nasty}); !isRefusal(err, "invalid") {
 				t.Errorf("a name of several lines: %v, want it refused as invalid", err)
 			}
-			id := phone.ask("Groups.Create", object{"request_id": "a\nb", "name": "\"漢\" </script>", "announcement": lines, "join_rule": "OPEN"}).number(t, "conversation_id")
+			id := phone.ask("Groups.Create", object{
+				"request_id":   "a\nb",
+				"name":         "\"漢\" </script>",
+				"announcement": lines,
+				"join_rule":    "OPEN",
+			}).number(t, "conversation_id")
 			bob.post(t, "Groups.Join", object{"conversation_id": id, "request_id": "a\nb"})
 			if got := phone.ask("Groups.Get", object{"conversation_id": id}); got["name"] != "\"漢\" </script>" || got["announcement"] != lines {
 				t.Errorf("Groups.Get = %v", got)
@@ -170,7 +175,12 @@ func TestContent_BurstOfLargeMessagesArrives(t *testing.T) {
 			d := devices[n%len(devices)]
 			for i := range each {
 				content := object{"custom": object{"type": fmt.Sprintf("%d-%d", n, i), "data": data}}
-				if _, err := d.sendWithRetry(timeoutContext(t), "Messages.Send", object{"conversation_id": id, "request_id": fmt.Sprintf("%d-%d", n, i), "content": content}); err != nil {
+				_, err := d.sendWithRetry(timeoutContext(t), "Messages.Send", object{
+					"conversation_id": id,
+					"request_id":      fmt.Sprintf("%d-%d", n, i),
+					"content":         content,
+				})
+				if err != nil {
 					done <- err
 					return
 				}

@@ -104,7 +104,11 @@ func newFixture(t *testing.T, s *server) *fixture {
 			w.seqs[what+" "+caller] = owner.say(t, w.group, what+" "+caller)
 		}
 	}
-	w.seqs["poll"] = owner.post(t, "Polls.Create", object{"conversation_id": w.group, "question": "when?", "options": []string{"now", "later"}}).number(t, "seq")
+	w.seqs["poll"] = owner.post(t, "Polls.Create", object{
+		"conversation_id": w.group,
+		"question":        "when?",
+		"options":         []string{"now", "later"},
+	}).number(t, "seq")
 	former.post(t, "Groups.Leave", object{"conversation_id": w.group})
 	owner.post(t, "Groups.Change", object{"conversation_id": w.group, "join_rule": "INVITED"})
 	w.direct = former.post(t, "Directs.Open", object{"user_id": owner.id}).number(t, "conversation_id")
@@ -253,7 +257,12 @@ var trials = []accessCase{
 	{"Assistants.Text", about("edit", nil), "not_found not_found not_found not_found not_found"}, // It is no answer.
 	{"Assistants.Receipt", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Assistants.Stop", of(object{"question": 3}), "ok ok ok not_found not_found"},
-	{"Assistants.Grant", of(object{"assistant": "assistant~ask", "scope": "CONVERSATION"}), "not_found not_found not_found not_found not_found"}, // There is none.
+	// There is none.
+	{
+		"Assistants.Grant",
+		of(object{"assistant": "assistant~ask", "scope": "CONVERSATION"}),
+		"not_found not_found not_found not_found not_found",
+	},
 	{"Search.Members", of(object{"words": "kingfisher"}), "ok ok ok not_found not_found"},
 	{"Search.ForgetFrequent", of(nil), "ok ok ok not_found not_found"},
 	{"Modes.SetProtected", of(object{"on": false}), "ok ok denied not_found not_found"},
@@ -280,7 +289,11 @@ var trials = []accessCase{
 	{"Dialogs.SetHidden", of(object{"hidden": false}), "ok ok ok not_found not_found"},
 	{"Dialogs.SetDraft", of(object{"text": "well"}), "ok ok ok not_found not_found"},
 	{"Dialogs.MarkUnread", of(object{"unread": true}), "ok ok ok not_found not_found"},
-	{"Groups.CreateRole", func(w *fixture, caller string) object { return object{"conversation_id": w.group, "name": caller} }, "ok ok denied not_found not_found"},
+	{
+		"Groups.CreateRole",
+		func(w *fixture, caller string) object { return object{"conversation_id": w.group, "name": caller} },
+		"ok ok denied not_found not_found",
+	},
 	{"Groups.ChangeRole", of(object{"role_id": 1, "name": "singer"}), "ok ok denied not_found not_found"},
 	{"Groups.AssignRoles", toward("member", object{"give": []int{1}}), "ok ok denied not_found not_found"},
 	{"Groups.DeleteRole", of(object{"role_id": 2}), "ok not_found denied not_found not_found"},
@@ -510,7 +523,17 @@ func TestTransports_CoverEveryConversationMethod(t *testing.T) {
 		tried[trial.method] = true
 	}
 	for name, fields := range listed {
-		httpOnly := slices.Contains([]string{"Mailbox.Send", "Inline.Query", "Sponsored.Get", "Sponsored.Record", "Calls.Servers", "Messages.Export", "Groups.Add", "InvitePreviews.Get"}, name) // Their own tests check access.
+		// Their own tests check access.
+		httpOnly := slices.Contains([]string{
+			"Mailbox.Send",
+			"Inline.Query",
+			"Sponsored.Get",
+			"Sponsored.Record",
+			"Calls.Servers",
+			"Messages.Export",
+			"Groups.Add",
+			"InvitePreviews.Get",
+		}, name)
 		if slices.Contains(fields, "conversation_id") && !tried[name] && !httpOnly {
 			t.Errorf("%s names a conversation, and nobody tries who may call it", name)
 		}

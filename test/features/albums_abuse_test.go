@@ -53,11 +53,18 @@ func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
 	g.add(g.people[1], 1)
 	ref := g.add(uploader, 2)
 	all := g.reportItem(reporter, 2)
-	if len(all) != 1 || all[0].Case.About != uploader.User || all[0].Entries[0].Evidence.Content.GetImage().GetCaption() != "canary" || !g.canFetchEvidence(g.people[0], all[0], ref) {
+	if len(all) != 1 || all[0].Case.About != uploader.User ||
+		all[0].Entries[0].Evidence.Content.GetImage().GetCaption() != "canary" ||
+		!g.canFetchEvidence(g.people[0], all[0], ref) {
 		t.Fatalf("the cases are %v, want one about the uploader, whose image the moderator can fetch", all)
 	}
 	g.WaitAndSettle(time.Second)
-	do[*pb.CaptionAlbumItemResponse](g.server, uploader, "Albums.Caption", &pb.CaptionAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 2, Caption: "worse"})
+	do[*pb.CaptionAlbumItemResponse](g.server, uploader, "Albums.Caption", &pb.CaptionAlbumItemRequest{
+		ConversationId: g.tribe,
+		Seq:            g.seq,
+		ItemId:         2,
+		Caption:        "worse",
+	})
 	g.reportItem(reporter, 2)
 	all = g.reportItem(reporter, 3)
 	if len(all) != 3 {
@@ -88,7 +95,13 @@ func TestAlbums_CannotReportInvisibleItem(t *testing.T) {
 	g.add(g.people[2], 1)
 	do[*pb.BlockResponse](g.server, g.people[2], "Privacy.Block", &pb.BlockRequest{UserId: g.people[3].User})
 	for id := range uint64(2) {
-		if _, err := g.Try(g.people[3], "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id + 1, Reason: 1}); err == nil || err.Code != entity.NotFound {
+		_, err := g.Try(g.people[3], "Reports.Send", &pb.SendReportRequest{
+			ConversationId: g.tribe,
+			Seq:            g.seq,
+			ItemId:         id + 1,
+			Reason:         1,
+		})
+		if err == nil || err.Code != entity.NotFound {
 			t.Errorf("item %d: %v, want not_found", id+1, err)
 		}
 	}
@@ -131,7 +144,8 @@ func TestAlbums_ItemsAreErasedWithCreator(t *testing.T) {
 	g.WaitAndSettle(time.Minute)
 	g.WaitAndSettle(time.Minute)
 	_, err := g.Try(g.people[0], "Albums.Get", &pb.GetAlbumRequest{ConversationId: g.tribe, Seq: g.seq})
-	if files := do[*pb.ListFilesResponse](g.server, g.people[2], "Files.List", &pb.ListFilesRequest{}).Files; err == nil || g.CountRowsWith("canary") > 0 || len(files) > 0 {
+	files := do[*pb.ListFilesResponse](g.server, g.people[2], "Files.List", &pb.ListFilesRequest{}).Files
+	if err == nil || g.CountRowsWith("canary") > 0 || len(files) > 0 {
 		t.Errorf("the album is %v, %d rows have a caption, and the files are %v; want none", err, g.CountRowsWith("canary"), files)
 	}
 }
@@ -142,7 +156,13 @@ func TestAlbums_CaptionsPassTenantCheck(t *testing.T) {
 	g.add(g.people[2], 1)
 	g.SetLimits(map[string]any{"checked": true, "check_required": true, "max_text_utf16": 5}) // Nobody answers, so nothing may pass.
 	for _, text := range []string{"short", "longer than a text may be"} {
-		if _, err := g.Try(g.people[2], "Albums.Caption", &pb.CaptionAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 1, Caption: text}); err == nil {
+		_, err := g.Try(g.people[2], "Albums.Caption", &pb.CaptionAlbumItemRequest{
+			ConversationId: g.tribe,
+			Seq:            g.seq,
+			ItemId:         1,
+			Caption:        text,
+		})
+		if err == nil {
 			t.Errorf("%q has passed", text)
 		}
 	}
@@ -155,7 +175,10 @@ func TestAlbums_PublicPageOmitsCoverOfMinor(t *testing.T) {
 	ref := g.add(g.people[0], 0)
 	do[*pb.ChangeTribeResponse](g.server, g.people[0], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: g.tribe, Cover: &ref})
 	shown := func(who entity.Caller) [2]bool {
-		return [2]bool{do[*pb.GetTribeResponse](g.server, who, "Tribes.Get", &pb.GetTribeRequest{ConversationId: g.tribe}).Cover != nil, g.canFetchTribeFile(who, ref)}
+		return [2]bool{
+			do[*pb.GetTribeResponse](g.server, who, "Tribes.Get", &pb.GetTribeRequest{ConversationId: g.tribe}).Cover != nil,
+			g.canFetchTribeFile(who, ref),
+		}
 	}
 	adults := shown(nobody)
 	g.makeMinor(g.people[0])
@@ -200,7 +223,11 @@ func TestAlbums_RemovedItemCannotReturn(t *testing.T) {
 	g.decideReport(g.people[0], g.reportItem(g.people[3], 4)[1], pb.CaseDecision_REMOVE)
 	uploadAgain := func(like string) string {
 		ref := do[*pb.BeginFileResponse](g.server, uploader, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
-		g.CallInternal(uploader, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(like), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Bytes: 9}})
+		g.CallInternal(uploader, "Files.Finish", &pb.FinishFileRequest{
+			Ref:      ref,
+			Hash:     []byte(like),
+			Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Bytes: 9},
+		})
 		return ref
 	}
 	for ref, want := range map[string]bool{own: true, unwanted: false, requested: false, reported: false} {
@@ -232,8 +259,14 @@ func TestAlbums_BlockedModeratorCannotAdd(t *testing.T) {
 func TestAlbums_BlockedVisitorsRemovalRequestGivesNoNotice(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 2)
-	owner, maker, ex := g.people[0], g.people[1], g.SignUp("ex")
-	g.seq = do[*pb.CreateAlbumResponse](g.server, maker, "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "Caves", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}).Seq
+	owner := g.people[0]
+	maker := g.people[1]
+	ex := g.SignUp("ex")
+	g.seq = do[*pb.CreateAlbumResponse](g.server, maker, "Albums.Create", &pb.CreateAlbumRequest{
+		ConversationId: g.tribe,
+		Title:          "Caves",
+		Readers:        &pb.Readers{Kind: pb.Readers_PUBLIC},
+	}).Seq
 	g.add(maker, 1)
 	g.Block(owner, ex)
 	if err := g.requestRemoval(ex, 1); err != nil || len(g.notices(owner)) != 0 || len(g.notices(maker)) != 1 {

@@ -77,7 +77,9 @@ func TestAlbums_FullAlbumWorksWithinMinimumLimits(t *testing.T) {
 	if n := g.countVisible(g.people[2]); n != 500 {
 		t.Errorf("a member sees %d items, want 500", n)
 	}
-	if all := do[*pb.ListAlbumsResponse](g.server, g.people[2], "Albums.List", &pb.ListAlbumsRequest{ConversationId: g.tribe}).Albums; len(all) != 1 || all[0].Items != 500 {
+	all := do[*pb.ListAlbumsResponse](g.server, g.people[2], "Albums.List",
+		&pb.ListAlbumsRequest{ConversationId: g.tribe}).Albums
+	if len(all) != 1 || all[0].Items != 500 {
 		t.Errorf("the albums are %v, want one with 500 items", all)
 	}
 	do[*pb.RevokeResponse](g.server, g.people[1], "Messages.Revoke", &pb.RevokeRequest{ConversationId: g.tribe, Seq: g.seq})
@@ -143,7 +145,11 @@ func TestAlbums_BanWithDeletionRemovesItems(t *testing.T) {
 	spammer := g.people[2]
 	seqs := []uint64{g.seq}
 	for range 2 {
-		seqs = append(seqs, do[*pb.CreateAlbumResponse](g.server, g.people[1], "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "More", Shared: true}).Seq)
+		seqs = append(seqs, do[*pb.CreateAlbumResponse](g.server, g.people[1], "Albums.Create", &pb.CreateAlbumRequest{
+			ConversationId: g.tribe,
+			Title:          "More",
+			Shared:         true,
+		}).Seq)
 	}
 	for _, g.seq = range seqs {
 		g.add(spammer, 100)
@@ -189,7 +195,8 @@ func TestAlbums_StrangersDoNotSeeItemsOfMinor(t *testing.T) {
 	do[*pb.CorrectAgeResponse](g.server, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: g.people[2].User, BirthDate: "2011-06-15"})
 	for _, who := range []entity.Caller{g.SignUp("stranger"), {Tenant: 1, Number: 77}} { // The second is not signed in.
 		if g.countVisible(who) != 1 || !g.canFetch(who, adult) || g.canFetch(who, minor) {
-			t.Errorf("%q sees %d items, want 1; fetches the adult's: %v, the minor's: %v", who.User, g.countVisible(who), g.canFetch(who, adult), g.canFetch(who, minor))
+			t.Errorf("%q sees %d items, want 1; fetches the adult's: %v, the minor's: %v",
+				who.User, g.countVisible(who), g.canFetch(who, adult), g.canFetch(who, minor))
 		}
 	}
 	if n := g.countVisible(g.people[1]); n != 2 {

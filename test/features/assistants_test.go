@@ -109,7 +109,8 @@ func TestAssistants_PendingAnswersAreLimitedAndExpire(t *testing.T) {
 		seq := do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentionOf(assistant)}).Seq
 		s.writeAnswer(team, seq, strings.Repeat("a secret", 16<<10), 0)
 	}
-	if _, refused := s.Try(owner, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentionOf(assistant)}); refused == nil || refused.Code != entity.TooLarge {
+	_, refused := s.Try(owner, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentionOf(assistant)})
+	if refused == nil || refused.Code != entity.TooLarge {
 		t.Errorf("the 33rd question gets %v, want too_large", refused)
 	}
 	for range 2 { // The answers that have failed meanwhile stay for a day, too.
@@ -215,7 +216,10 @@ func TestAssistants_DirectChatCountsAsAcquaintanceForEgress(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 2)
 	reader, author := d.people[0], d.people[1]
-	do[*pb.SetPrivacyResponse](d.server, author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SHOW_TO_ASSISTANT, Audience: pb.Audience_ACQUAINTED})
+	do[*pb.SetPrivacyResponse](d.server, author, "Privacy.Set", &pb.SetPrivacyRequest{
+		Act:      pb.PrivacyAction_SHOW_TO_ASSISTANT,
+		Audience: pb.Audience_ACQUAINTED,
+	})
 	req := &pb.OriginalRequest{ConversationId: d.tribe, Seq: d.Send(author, d.tribe, "canary")}
 	leaves := func() bool {
 		call, _ := d.Registry.NewInternalCall(reader, req)

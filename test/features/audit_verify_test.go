@@ -75,7 +75,8 @@ func TestAudit_VerifyDetectsTampering(t *testing.T) {
 	forged.wantFailure("rewritten", signed, nil)
 
 	other := (&pb.AuditEntry{
-		Index: 1, At: 1, ActorType: 1, Actor: 1, ActorName: "x", Role: 1, Action: "x", CaseId: 1, Subject: 1, Detail: "x", Confidential: true, SingleStaff: true, Salt: []byte("x"),
+		Index: 1, At: 1, ActorType: 1, Actor: 1, ActorName: "x", Role: 1, Action: "x", CaseId: 1, Subject: 1, Detail: "x",
+		Confidential: true, SingleStaff: true, Salt: []byte("x"),
 	}).ProtoReflect()
 	for fields, i := other.Descriptor().Fields(), 0; i < fields.Len(); i++ { // The hash covers every field.
 		f.wantFailure("entry 3 was edited", signed, func(r *pb.ReadAuditResponse) {

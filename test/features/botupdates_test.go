@@ -12,7 +12,10 @@ import (
 // newBotQueue creates a bot, and returns a function that calls a BotUpdates method as that bot.
 func newBotQueue(t *testing.T, s *server) func(method string, req entity.Message) entity.Outcome {
 	bot := entity.BotCaller(1, "bot~queue_bot", "")
-	s.CallInternal(bot, "Bots.Init", &pb.InitBotRequest{BotId: bot.User, Bot: &pb.Bot{Info: &pb.BotInfo{BotId: bot.User, Username: "queue_bot", Settings: &pb.BotSettings{Name: "Queue"}}}})
+	s.CallInternal(bot, "Bots.Init", &pb.InitBotRequest{
+		BotId: bot.User,
+		Bot:   &pb.Bot{Info: &pb.BotInfo{BotId: bot.User, Username: "queue_bot", Settings: &pb.BotSettings{Name: "Queue"}}},
+	})
 	return func(method string, req entity.Message) entity.Outcome {
 		t.Helper()
 		out := s.CallInternal(bot, "BotUpdates."+method, req)

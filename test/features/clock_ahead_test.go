@@ -54,10 +54,15 @@ func TestClock_EarlyReminderFiresAgainOnTime(t *testing.T) {
 	me := caller(1, ann)
 	group := s.CreateGroup(me)
 	for _, in := range []time.Duration{time.Hour, 48 * time.Hour} {
-		do[*pb.SetReminderResponse](s, me, "Reminders.Set", &pb.SetReminderRequest{ConversationId: group, Seq: s.Send(me, group, "x"), At: s.Now().Add(in).UnixMilli()})
+		do[*pb.SetReminderResponse](s, me, "Reminders.Set", &pb.SetReminderRequest{
+			ConversationId: group,
+			Seq:            s.Send(me, group, "x"),
+			At:             s.Now().Add(in).UnixMilli(),
+		})
 	}
 	want := func(when string, second bool) {
-		if all := do[*pb.ListRemindersResponse](s, me, "Reminders.List", &pb.ListRemindersRequest{}).Reminders; len(all) != 2 || !all[0].Due || all[1].Due != second {
+		all := do[*pb.ListRemindersResponse](s, me, "Reminders.List", &pb.ListRemindersRequest{}).Reminders
+		if len(all) != 2 || !all[0].Due || all[1].Due != second {
 			t.Errorf("%s the reminders are %v", when, all)
 		}
 	}
@@ -75,7 +80,8 @@ func TestClock_MeetupEndedEarlyIsListedAgain(t *testing.T) {
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
 	do[*pb.CreateMeetupResponse](s, me, "Meetups.Create", &pb.CreateMeetupRequest{
-		ConversationId: tribe, Title: "Regatta", Zone: "UTC", Starts: in(72 * time.Hour), Ends: in(73 * time.Hour), Readers: &pb.Readers{Kind: pb.Readers_PUBLIC},
+		ConversationId: tribe, Title: "Regatta", Zone: "UTC", Starts: in(72 * time.Hour), Ends: in(73 * time.Hour),
+		Readers: &pb.Readers{Kind: pb.Readers_PUBLIC},
 	})
 	found := func() bool {
 		reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "regatta", Kind: pb.DiscoveryItem_MEETUP})

@@ -10,7 +10,13 @@ import (
 )
 
 func (d *tribeFixture) comments(reader entity.Caller, order pb.ListCommentsRequest_Order, cursor string) *pb.ListCommentsResponse {
-	return do[*pb.ListCommentsResponse](d.server, reader, "Comments.List", &pb.ListCommentsRequest{ConversationId: d.tribe, Seq: d.post, Order: order, Cursor: cursor, Limit: 7})
+	return do[*pb.ListCommentsResponse](d.server, reader, "Comments.List", &pb.ListCommentsRequest{
+		ConversationId: d.tribe,
+		Seq:            d.post,
+		Order:          order,
+		Cursor:         cursor,
+		Limit:          7,
+	})
 }
 
 func TestComments_PaginationIsStableDuringWrites(t *testing.T) {
@@ -63,7 +69,11 @@ func TestComments_ErasedAfterAuthorHasLeft(t *testing.T) {
 	d := newTribeFixture(t, 3)
 	erased := d.people[1]
 	first := d.Send(erased, d.thread, "canary")
-	do[*pb.SendResponse](d.server, d.people[2], "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: pb.TextContent("stays"), Reply: &pb.Reply{Seq: first}})
+	do[*pb.SendResponse](d.server, d.people[2], "Messages.Send", &pb.SendRequest{
+		ConversationId: d.thread,
+		Content:        pb.TextContent("stays"),
+		Reply:          &pb.Reply{Seq: first},
+	})
 	d.Send(erased, d.thread, "canary")
 	do[*pb.LeaveResponse](d.server, erased, "Groups.Leave", &pb.LeaveRequest{ConversationId: d.tribe})
 	d.DeleteAccount(erased)
@@ -117,7 +127,8 @@ func TestComments_AuthorCannotReopenAfterModerator(t *testing.T) {
 	if !d.setCommentsClosed(eve, post, true) || !d.setCommentsClosed(eve, post, false) {
 		t.Error("the author cannot close and open the comments")
 	}
-	if !d.setCommentsClosed(eve, post, true) || !d.setCommentsClosed(ann, post, true) || !d.setCommentsClosed(eve, post, true) || d.setCommentsClosed(eve, post, false) {
+	if !d.setCommentsClosed(eve, post, true) || !d.setCommentsClosed(ann, post, true) || !d.setCommentsClosed(eve, post, true) ||
+		d.setCommentsClosed(eve, post, false) {
 		t.Error("the author opens what a moderator has closed")
 	}
 	if !d.setCommentsClosed(ann, post, false) || !d.setCommentsClosed(eve, post, true) || !d.setCommentsClosed(eve, post, false) {
@@ -157,7 +168,11 @@ func TestComments_RaceWithWiderAudienceAddsNoReaders(t *testing.T) {
 	thread := do[*pb.OpenThreadResponse](d.server, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
 	d.QueryRows = d.Rows().Clone()
 	d.Send(bob, thread, "between us")
-	do[*pb.ChangePostResponse](d.server, ann, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: d.post, Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}})
+	do[*pb.ChangePostResponse](d.server, ann, "Posts.Change", &pb.ChangePostRequest{
+		ConversationId: d.tribe,
+		Seq:            d.post,
+		Readers:        &pb.Readers{Kind: pb.Readers_PUBLIC},
+	})
 	d.QueryRows = nil
 	d.Send(bob, thread, "for all")
 	for who, want := range map[entity.Caller]int{ann: 2, bob: 2, eve: 1} {
@@ -171,7 +186,10 @@ func TestComments_BlockedModeratorCannotEdit(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
 	ex, author := d.people[0], d.people[1]
-	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.Send(author, d.tribe, "mine")}).ConversationId
+	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{
+		ConversationId: d.tribe,
+		Seq:            d.Send(author, d.tribe, "mine"),
+	}).ConversationId
 	seq := d.Send(ex, thread, "before")
 	d.Block(author, ex)
 	if _, err := d.Try(ex, "Messages.Edit", &pb.EditRequest{ConversationId: thread, Seq: seq, Content: pb.TextContent("lies")}); err == nil {

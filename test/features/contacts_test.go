@@ -168,7 +168,9 @@ func (s *server) saveContact(by, who entity.Caller) {
 
 func (s *server) importBob(c entity.Caller) {
 	do[*pb.GiveConsentResponse](s, c, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
-	do[*pb.ImportContactsResponse](s, c, "Contacts.Import", &pb.ImportContactsRequest{Contacts: []*pb.PhoneContact{{PhoneNumber: "+15550000001", FirstName: "Leo"}}})
+	do[*pb.ImportContactsResponse](s, c, "Contacts.Import", &pb.ImportContactsRequest{
+		Contacts: []*pb.PhoneContact{{PhoneNumber: "+15550000001", FirstName: "Leo"}},
+	})
 }
 
 // newImportedContact returns a server on which kim's address book has made eve her contact.

@@ -44,10 +44,14 @@ func (s *server) createMixedChats(c entity.Caller, n int) (all []partnerChat) {
 		default:
 			if i%30 == 2 {
 				owner = chat.partner
-				tribe = do[*pb.CreateTribeResponse](s, owner, "Tribes.Create", &pb.CreateTribeRequest{Name: fmt.Sprint("choir ", i), Visibility: pb.Conversation_PUBLIC}).ConversationId
+				tribe = do[*pb.CreateTribeResponse](s, owner, "Tribes.Create", &pb.CreateTribeRequest{
+					Name:       fmt.Sprint("choir ", i),
+					Visibility: pb.Conversation_PUBLIC,
+				}).ConversationId
 				s.Join(c, tribe)
 			}
-			chat.id = do[*pb.CreateTribeGroupResponse](s, owner, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: tribe, Name: "altos"}).ConversationId
+			chat.id = do[*pb.CreateTribeGroupResponse](s, owner, "Tribes.CreateGroup",
+				&pb.CreateTribeGroupRequest{TribeId: tribe, Name: "altos"}).ConversationId
 			s.Join(chat.partner, tribe)
 			s.Join(chat.partner, chat.id)
 			s.Join(c, chat.id)
@@ -243,7 +247,8 @@ func TestDialogs_QueriesBatchManyAuthors(t *testing.T) {
 	s := newShardedServer(t)
 	alice := caller(1, "alice")
 	tribe := s.createPublicTribe(caller(1, "owner"))
-	group := do[*pb.CreateTribeGroupResponse](s, caller(1, "owner"), "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: tribe, Name: "altos"}).ConversationId
+	group := do[*pb.CreateTribeGroupResponse](s, caller(1, "owner"), "Tribes.CreateGroup",
+		&pb.CreateTribeGroupRequest{TribeId: tribe, Name: "altos"}).ConversationId
 	s.Join(alice, tribe)
 	s.Join(alice, group)
 	var posts, threads []uint64
@@ -254,10 +259,17 @@ func TestDialogs_QueriesBatchManyAuthors(t *testing.T) {
 		s.Join(author, group)
 		s.Send(author, group, "rehearsal tonight")
 		posts = append(posts, s.Send(author, tribe, "rehearsal tonight"))
-		threads = append(threads, do[*pb.OpenThreadResponse](s, author, "Comments.Open", &pb.OpenThreadRequest{ConversationId: tribe, Seq: posts[i]}).ConversationId)
+		threads = append(threads, do[*pb.OpenThreadResponse](s, author, "Comments.Open", &pb.OpenThreadRequest{
+			ConversationId: tribe,
+			Seq:            posts[i],
+		}).ConversationId)
 		comment := s.Send(author, threads[i/4], "which rehearsal?")
 		if i%7 == 0 {
-			do[*pb.SetReminderResponse](s, alice, "Reminders.Set", &pb.SetReminderRequest{ConversationId: threads[i/4], Seq: comment, At: s.Now().AddDate(0, 0, 1).UnixMilli()})
+			do[*pb.SetReminderResponse](s, alice, "Reminders.Set", &pb.SetReminderRequest{
+				ConversationId: threads[i/4],
+				Seq:            comment,
+				At:             s.Now().AddDate(0, 0, 1).UnixMilli(),
+			})
 		}
 	}
 	s.Block(alice, caller(1, "author1"))

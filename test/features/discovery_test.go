@@ -136,7 +136,14 @@ func TestDiscovery_SkipsHiddenResultsWithinMinimumLimits(t *testing.T) {
 func (s *server) createWeeklyMeetup(c entity.Caller, tribe uint64, title string, days int, times uint32) uint64 {
 	s.T.Helper()
 	day := s.Now().UTC().AddDate(0, 0, days).Format(time.DateOnly)
-	req := &pb.CreateMeetupRequest{ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}
+	req := &pb.CreateMeetupRequest{
+		ConversationId: tribe,
+		Title:          title,
+		Starts:         day + "T10:00",
+		Ends:           day + "T12:00",
+		Zone:           "UTC",
+		Readers:        &pb.Readers{Kind: pb.Readers_PUBLIC},
+	}
 	if times > 1 {
 		req.Recurrence = fmt.Sprintf("FREQ=WEEKLY;COUNT=%d", times)
 	}
@@ -181,7 +188,8 @@ func TestDiscovery_MeetupsAreOrderedByNextDate(t *testing.T) {
 	check := func(when string, first ...string) {
 		t.Helper()
 		for _, words := range []string{"", "walk"} {
-			if got := s.discover(reader, &pb.DiscoverRequest{Kind: pb.DiscoveryItem_MEETUP, Words: words, Limit: 5}); !slices.Equal(got, append(first, want...)) {
+			got := s.discover(reader, &pb.DiscoverRequest{Kind: pb.DiscoveryItem_MEETUP, Words: words, Limit: 5})
+			if !slices.Equal(got, append(first, want...)) {
 				t.Errorf("%s the order for %q is %q", when, words, got)
 			}
 		}
@@ -207,9 +215,18 @@ func TestDiscovery_FindsPageByTagsAndDistrict(t *testing.T) {
 		t.Error("tags and a district are stored without a consent")
 	}
 	do[*pb.SetListedPageResponse](s, owner, "Discovery.SetPage", own)
-	do[*pb.SetPrivacyExceptionResponse](s, owner, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_BIO, UserIds: []string{former.User}, Rule: pb.SetPrivacyExceptionRequest_REFUSED})
+	do[*pb.SetPrivacyExceptionResponse](s, owner, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{
+		Act:     pb.PrivacyAction_SEE_BIO,
+		UserIds: []string{former.User},
+		Rule:    pb.SetPrivacyExceptionRequest_REFUSED,
+	})
 	finds := func(who entity.Caller) (n int) {
-		for _, req := range []*pb.DiscoverRequest{{Kind: pb.DiscoveryItem_PAGE, Tag: "sea kayak"}, {Kind: pb.DiscoveryItem_PAGE, District: paris}, {Tag: "owls", District: paris}, {Words: "kayak"}} {
+		for _, req := range []*pb.DiscoverRequest{
+			{Kind: pb.DiscoveryItem_PAGE, Tag: "sea kayak"},
+			{Kind: pb.DiscoveryItem_PAGE, District: paris},
+			{Tag: "owls", District: paris},
+			{Words: "kayak"},
+		} {
 			n += len(s.discover(who, req))
 		}
 		return n
@@ -253,7 +270,14 @@ func TestDiscovery_TribeChangesShareOneMeetupScan(t *testing.T) {
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
 	for i := range 45 {
-		req := &pb.CreateMeetupRequest{ConversationId: tribe, Title: "Regatta", Zone: "UTC", Starts: in(72 * time.Hour), Ends: in(73 * time.Hour), Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}}
+		req := &pb.CreateMeetupRequest{
+			ConversationId: tribe,
+			Title:          "Regatta",
+			Zone:           "UTC",
+			Starts:         in(72 * time.Hour),
+			Ends:           in(73 * time.Hour),
+			Readers:        &pb.Readers{Kind: pb.Readers_MEMBERS},
+		}
 		if i == 44 {
 			req.Readers.Kind = pb.Readers_PUBLIC
 		}
@@ -270,7 +294,11 @@ func TestDiscovery_TribeChangesShareOneMeetupScan(t *testing.T) {
 	tells := s.countTells(tribe) - before
 	began := s.Now()
 	for range 60 {
-		if reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.DiscoveryItem_MEETUP}); strings.Contains(fmt.Sprint(reply), "Regatta") {
+		reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{
+			Words: "canoej",
+			Kind:  pb.DiscoveryItem_MEETUP,
+		})
+		if strings.Contains(fmt.Sprint(reply), "Regatta") {
 			break
 		}
 		s.moveTime(time.Second)
@@ -306,7 +334,8 @@ func (s *server) createMeetup(c entity.Caller, tribe uint64, title string, reade
 	s.T.Helper()
 	day := s.Now().UTC().AddDate(0, 0, 2).Format(time.DateOnly)
 	return do[*pb.CreateMeetupResponse](s, c, "Meetups.Create", &pb.CreateMeetupRequest{
-		ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Area: "881fb46751fffff", Readers: &pb.Readers{Kind: readers},
+		ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC",
+		Area: "881fb46751fffff", Readers: &pb.Readers{Kind: readers},
 	}).Seq
 }
 
@@ -412,7 +441,8 @@ func TestDiscovery_SpamDoesNotDisplaceJoinedTribes(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	for i := range 10 * 30 {
-		do[*pb.CreateChannelResponse](s, caller(1, fmt.Sprint("spammer", i%10)), "Channels.Create", &pb.CreateChannelRequest{Name: fmt.Sprint("Kayak deal ", i), Public: true})
+		do[*pb.CreateChannelResponse](s, caller(1, fmt.Sprint("spammer", i%10)), "Channels.Create",
+			&pb.CreateChannelRequest{Name: fmt.Sprint("Kayak deal ", i), Public: true})
 	}
 	id := s.createTribe(caller(1, "owner"), &pb.CreateTribeRequest{Name: "Kayakers"})
 	for i := range 4 {
@@ -475,7 +505,11 @@ func TestDiscovery_FindsPublicMeetupsOfPublicTribes(t *testing.T) {
 			}
 		}
 	}
-	do[*pb.ChangeMeetupResponse](s, caller(1, "organiser2"), "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: id, Seq: last, Title: new("Dawn chorus")})
+	do[*pb.ChangeMeetupResponse](s, caller(1, "organiser2"), "Meetups.Change", &pb.ChangeMeetupRequest{
+		ConversationId: id,
+		Seq:            last,
+		Title:          new("Dawn chorus"),
+	})
 	if got := s.discover(reader, &pb.DiscoverRequest{Words: "chorus"}); len(got) != 1 {
 		t.Errorf("%v is found by the new title", got)
 	}

@@ -125,7 +125,10 @@ func TestEncounters_UndisclosedEncounterLooksLikeNone(t *testing.T) {
 			s.Try(bob, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
 		},
 	} {
-		for when, got := range map[string]string{"before": world(maxEncounterDelay, refuses, nothing, ann, "bob"), "after": world(maxEncounterDelay, nothing, refuses, ann, "bob")} {
+		for when, got := range map[string]string{
+			"before": world(maxEncounterDelay, refuses, nothing, ann, "bob"),
+			"after":  world(maxEncounterDelay, nothing, refuses, ann, "bob"),
+		} {
 			if got != alone {
 				t.Errorf("if he %s %s the reports, she finds\n%s\nwant\n%s", name, when, got, alone)
 			}
@@ -307,7 +310,10 @@ func TestEncounters_UnmatchedTokenExpiresInTwoDays(t *testing.T) {
 		s.enableEncounters(ann, "bob")
 		part := meeting.PartOf(s.Now()) + 1
 		report := func(user, word string) {
-			do[*pb.ReportMeetingsResponse](s, caller(1, user), "Encounters.Report", &pb.ReportMeetingsRequest{Part: uint32(part), Words: [][]byte{[]byte(word)}})
+			do[*pb.ReportMeetingsResponse](s, caller(1, user), "Encounters.Report", &pb.ReportMeetingsRequest{
+				Part:  uint32(part),
+				Words: [][]byte{[]byte(word)},
+			})
 		}
 		began := s.Now()
 		report(ann, "ann and bob meet")

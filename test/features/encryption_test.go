@@ -16,7 +16,12 @@ import (
 // publishKeys gives a user an identity, and an address that equals their user ID.
 func (s *server) publishKeys(c entity.Caller, oneTimeKeys ...string) *pb.PublishKeysResponse {
 	s.T.Helper()
-	do[*pb.SetIdentityResponse](s, c, "Keys.SetIdentity", &pb.SetIdentityRequest{MasterKey: "m", SelfSigningKey: "s", UserSigningKey: "u", Secrets: []byte("x")})
+	do[*pb.SetIdentityResponse](s, c, "Keys.SetIdentity", &pb.SetIdentityRequest{
+		MasterKey:      "m",
+		SelfSigningKey: "s",
+		UserSigningKey: "u",
+		Secrets:        []byte("x"),
+	})
 	req := &pb.PublishKeysRequest{Address: c.User, MasterKey: "m", DeviceKeys: "keys"}
 	for _, id := range oneTimeKeys {
 		req.OneTimeKeys = append(req.OneTimeKeys, &pb.Prekey{Id: id, Key: "key"})

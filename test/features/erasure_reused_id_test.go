@@ -32,7 +32,11 @@ func TestErasure_SuccessorIsNoContactOrException(t *testing.T) {
 	cid := s.SignUp("cid")
 	do[*pb.SaveContactResponse](s, ann, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
 	do[*pb.SaveContactResponse](s, cid, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
-	do[*pb.SetPrivacyExceptionResponse](s, cid, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEND_MESSAGE, UserIds: []string{"bob"}, Rule: pb.SetPrivacyExceptionRequest_ALLOWED})
+	do[*pb.SetPrivacyExceptionResponse](s, cid, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{
+		Act:     pb.PrivacyAction_SEND_MESSAGE,
+		UserIds: []string{"bob"},
+		Rule:    pb.SetPrivacyExceptionRequest_ALLOWED,
+	})
 	do[*pb.RemoveContactResponse](s, cid, "Contacts.Remove", &pb.RemoveContactRequest{UserId: "bob"})
 	s.reuseID(bob)
 	for _, other := range []entity.Caller{ann, cid} {
@@ -82,7 +86,9 @@ func TestErasure_AddressBookNeedsNewImport(t *testing.T) {
 	}
 	s.signIn(bob, bobsNumber)
 	do[*pb.GiveConsentResponse](s, ann, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
-	do[*pb.ImportContactsResponse](s, ann, "Contacts.Import", &pb.ImportContactsRequest{Contacts: []*pb.PhoneContact{{PhoneNumber: "+15550000001", FirstName: "Bob"}}})
+	do[*pb.ImportContactsResponse](s, ann, "Contacts.Import", &pb.ImportContactsRequest{
+		Contacts: []*pb.PhoneContact{{PhoneNumber: "+15550000001", FirstName: "Bob"}},
+	})
 	before := contacts()
 	s.DeleteAccount(bob)
 	after := contacts()
@@ -113,7 +119,11 @@ func newSuccessorChat(t *testing.T, before func(s *server, ann entity.Caller, ch
 func TestErasure_SuccessorGetsNoScheduledMessage(t *testing.T) {
 	t.Parallel()
 	s, ann, bob, chat := newSuccessorChat(t, func(s *server, ann entity.Caller, chat uint64) {
-		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: pb.TextContent("happy birthday"), At: s.Now().Add(40 * 24 * time.Hour).UnixMilli()})
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{
+			ConversationId: chat,
+			Content:        pb.TextContent("happy birthday"),
+			At:             s.Now().Add(40 * 24 * time.Hour).UnixMilli(),
+		})
 	})
 	s.WaitAndSettle(10 * 24 * time.Hour)
 	if got := s.texts(bob, chat); len(got) != 1 || s.card(bob, ann, 0).MayWrite || s.CountRowsWith("happy birthday") > 0 {

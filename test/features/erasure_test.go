@@ -95,7 +95,12 @@ func TestErasure_GroupStaysProtectedWithoutFormerAdmin(t *testing.T) {
 	do[*pb.RemoveResponse](s, all[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: team, UserId: all[1].User})
 	seq := s.Send(all[0], team, "secret")
 	s.DeleteAccount(all[1])
-	if _, refused := s.Try(all[2], "Messages.Forward", &pb.ForwardRequest{ConversationId: team, ToConversationId: s.CreateGroup(all[2]), Seqs: []uint64{seq}}); refused == nil {
+	_, refused := s.Try(all[2], "Messages.Forward", &pb.ForwardRequest{
+		ConversationId:   team,
+		ToConversationId: s.CreateGroup(all[2]),
+		Seqs:             []uint64{seq},
+	})
+	if refused == nil {
 		t.Error("a message of a protected group was forwarded, want a refusal")
 	}
 }
@@ -250,7 +255,11 @@ func TestErasure_DeletesUnreadablePostsEvenIfMessagesAreKept(t *testing.T) {
 		if kind == pb.Readers_CHOSEN {
 			readers.UserIds = []string{"bob"}
 		}
-		do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent("diary for " + kind.String()), Readers: readers})
+		do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{
+			ConversationId: tribe,
+			Content:        pb.TextContent("diary for " + kind.String()),
+			Readers:        readers,
+		})
 	}
 	s.DeleteAccount(ann)
 	s.WaitAndSettle(time.Hour)

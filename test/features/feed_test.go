@@ -92,7 +92,11 @@ func TestFeed_HiddenFloodDoesNotStarveFeed(t *testing.T) {
 	d := newTribeFixture(t, 3)
 	for i := range 3000 {
 		kind := []pb.Readers_Kind{pb.Readers_ONLY_ME, pb.Readers_FRIENDS}[i%2]
-		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: pb.TextContent("noise"), Readers: &pb.Readers{Kind: kind}})
+		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{
+			ConversationId: d.tribe,
+			Content:        pb.TextContent("noise"),
+			Readers:        &pb.Readers{Kind: kind},
+		})
 		if i == 1500 {
 			d.Send(d.people[0], d.tribe, "in between")
 		}

@@ -22,7 +22,8 @@ func TestReserve_IsSkippedIfTheCommandWillBeRefused(t *testing.T) {
 		"over budget":   {env: entity.Env{Allowance: entity.Allowance{WriteErr: entity.ErrServerOverloaded}}},
 		"backlogged":    {env: entity.Env{Backlogged: true}},
 	} {
-		c.env.Now, c.env.Policy = s.Now(), s.Policy()
+		c.env.Now = s.Now()
+		c.env.Policy = s.Policy()
 		memory := entity.NewMemory(call.To, func() (entity.Reader, func()) { return s.Rows(), func() {} })
 		out := memory.Step(s.Registry, call, c.env)
 		if (len(out.Asks) > 0) != c.reserves || (out.Err == nil) != c.reserves {

@@ -26,7 +26,11 @@ func TestFriends_ConcurrentGuessesAreLimited(t *testing.T) {
 	var answers []entity.Answers
 	for i, guess := range []string{"red", "green", "white", "black", "blue"} {
 		bob.Device = fmt.Sprint("device", i)
-		call, refused := s.Registry.NewCall(s.Registry.ByName("Friends.SendRequest"), bob, &pb.SendFriendRequest{UserId: "ann", RequestId: "1", Answers: []string{guess}})
+		call, refused := s.Registry.NewCall(s.Registry.ByName("Friends.SendRequest"), bob, &pb.SendFriendRequest{
+			UserId:    "ann",
+			RequestId: "1",
+			Answers:   []string{guess},
+		})
 		if refused != nil {
 			t.Fatal(refused)
 		}

@@ -78,7 +78,11 @@ func TestGroups_AddsByAllUsersAreLimited(t *testing.T) {
 		helper := s.SignUp(fmt.Sprint("helper", i))
 		s.Join(helper, seed)
 		for range 10 {
-			do[*pb.InviteResponse](s, helper, "Groups.Invite", &pb.InviteRequest{ConversationId: s.createClosedGroup(helper), UserIds: []string{"ann"}, Via: seed})
+			do[*pb.InviteResponse](s, helper, "Groups.Invite", &pb.InviteRequest{
+				ConversationId: s.createClosedGroup(helper),
+				UserIds:        []string{"ann"},
+				Via:            seed,
+			})
 		}
 	}
 	if n := len(s.dialogs(ann)) - 1; n != 20 {
@@ -136,7 +140,10 @@ func TestGroups_InvitationLimitRevealsNoSubscriber(t *testing.T) {
 		s.SignUp("cy")
 		s.SignUp("dan")
 		channel := s.createChannel(ann)
-		do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: channel, Permissions: &pb.Permissions{Invite: pb.Role_MEMBER}})
+		do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{
+			ConversationId: channel,
+			Permissions:    &pb.Permissions{Invite: pb.Role_MEMBER},
+		})
 		s.Join(bob, channel)
 		s.Join(eve, channel)
 		s.invite(eve, channel, "dan")
@@ -159,7 +166,10 @@ func TestGroups_OpenInvitationsRevealNoSubscriber(t *testing.T) {
 		puppet := s.SignUp("puppet")
 		s.SignUp("dan")
 		channel := s.createChannel(ann)
-		do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: channel, Permissions: &pb.Permissions{Invite: pb.Role_MEMBER}})
+		do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{
+			ConversationId: channel,
+			Permissions:    &pb.Permissions{Invite: pb.Role_MEMBER},
+		})
 		s.Join(eve, channel)
 		if subscribes {
 			s.Join(bob, channel)

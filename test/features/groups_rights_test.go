@@ -95,13 +95,17 @@ func TestGroups_ContentRightsApplyToPostsAndComments(t *testing.T) {
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	tribe := s.createPublicTribe(ann)
 	s.Join(bob, tribe)
-	thread := do[*pb.OpenThreadResponse](s, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: tribe, Seq: s.Send(ann, tribe, "a post")}).ConversationId
+	thread := do[*pb.OpenThreadResponse](s, bob, "Comments.Open", &pb.OpenThreadRequest{
+		ConversationId: tribe,
+		Seq:            s.Send(ann, tribe, "a post"),
+	}).ConversationId
 	s.restrict(ann, tribe, bob, pb.Right_SEND_IMAGES, pb.Right_SEND_LINKS)
 	for content, to := range map[string]uint64{
 		`post{items{image{media{ref:"a"}}}}`: tribe, `post{link{url:"https://u"}}`: tribe, `post{text{text:"shop.com"}}`: tribe,
 		`image{media{ref:"a"}}`: thread, `text{text:"shop.com"}`: thread,
 	} {
-		if _, refused := s.Try(bob, "Messages.Send", &pb.SendRequest{ConversationId: to, Content: contentOf(t, content)}); refused == nil || refused.Code != entity.Denied {
+		_, refused := s.Try(bob, "Messages.Send", &pb.SendRequest{ConversationId: to, Content: contentOf(t, content)})
+		if refused == nil || refused.Code != entity.Denied {
 			t.Errorf("%s: %v, want denied", content, refused)
 		}
 	}
@@ -153,7 +157,11 @@ func TestGroups_AdminLogKeepsOriginalOnlyIfAllowed(t *testing.T) {
 			return team, s.Send(bob, team, secret)
 		}},
 		"for fewer": {false, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
-			return tribe, do[*pb.SendResponse](s, bob, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent(secret), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}).Seq
+			return tribe, do[*pb.SendResponse](s, bob, "Messages.Send", &pb.SendRequest{
+				ConversationId: tribe,
+				Content:        pb.TextContent(secret),
+				Readers:        &pb.Readers{Kind: pb.Readers_ONLY_ME},
+			}).Seq
 		}},
 		"with auto-delete": {false, func(s *server, ann, bob entity.Caller, tribe uint64) (uint64, uint64) {
 			do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: tribe, Seconds: 86400})
@@ -198,7 +206,8 @@ func TestGroups_OriginalsRespectVisibilityAndErasure(t *testing.T) {
 	do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: team, HistoryHidden: &hidden})
 	s.Join(bob, team)
 	s.Join(cat, team)
-	if kept := do[*pb.GetGroupResponse](s, cat, "Groups.Get", &pb.GetGroupRequest{ConversationId: team}).OriginalsKeptMs; kept != (48 * time.Hour).Milliseconds() {
+	kept := do[*pb.GetGroupResponse](s, cat, "Groups.Get", &pb.GetGroupRequest{ConversationId: team}).OriginalsKeptMs
+	if kept != (48 * time.Hour).Milliseconds() {
 		t.Errorf("members are told of %d ms, want 48 hours", kept)
 	}
 	seq := s.Send(bob, team, "tulips")
@@ -261,7 +270,11 @@ func TestGroups_JoinRequestLeavesNoRows(t *testing.T) {
 		case "declined":
 			do[*pb.DecideJoinRequestResponse](s, ann, "Groups.Decide", &pb.DecideJoinRequestRequest{ConversationId: team, UserId: bob.User})
 		case "banned":
-			do[*pb.RemoveResponse](s, ann, "Groups.Remove", &pb.RemoveRequest{ConversationId: team, UserId: bob.User, Until: s.Now().Add(time.Hour).UnixMilli()})
+			do[*pb.RemoveResponse](s, ann, "Groups.Remove", &pb.RemoveRequest{
+				ConversationId: team,
+				UserId:         bob.User,
+				Until:          s.Now().Add(time.Hour).UnixMilli(),
+			})
 		}
 		s.DeleteAccount(bob)
 		if err := s.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
@@ -282,7 +295,9 @@ func TestGroups_JoinRequestCarriesNoTextToMinor(t *testing.T) {
 	ned, _ := s.declareAge("ned", "1980-06-15")
 	team := do[*pb.CreateGroupResponse](s, kim, "Groups.Create", &pb.CreateGroupRequest{Name: "team", JoinRule: pb.JoinRule_BY_REQUEST}).ConversationId
 	do[*pb.AskToJoinResponse](s, ned, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: team, Text: "write to me"})
-	if got := do[*pb.ListJoinRequestsResponse](s, kim, "Groups.Requests", &pb.ListJoinRequestsRequest{ConversationId: team}).Requests; len(got) != 1 || got[0].Text != "" {
+	got := do[*pb.ListJoinRequestsResponse](s, kim, "Groups.Requests",
+		&pb.ListJoinRequestsRequest{ConversationId: team}).Requests
+	if len(got) != 1 || got[0].Text != "" {
 		t.Errorf("requests = %v, want one without its text", got)
 	}
 }
@@ -314,7 +329,11 @@ func TestGroups_RolesLinksAndRequestsAreLimited(t *testing.T) {
 		one  func(i int) *entity.Error
 	}{
 		{"roles", 50, func(i int) *entity.Error {
-			_, refused := s.Try(ann, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: team, Name: fmt.Sprint(i), Allows: []pb.Right_Kind{pb.Right_BAN}})
+			_, refused := s.Try(ann, "Groups.CreateRole", &pb.CreateCustomRoleRequest{
+				ConversationId: team,
+				Name:           fmt.Sprint(i),
+				Allows:         []pb.Right_Kind{pb.Right_BAN},
+			})
 			return refused
 		}},
 		{"moderators", 100, func(i int) *entity.Error {

@@ -35,7 +35,8 @@ func TestGroups_MemberCanAlwaysLeave(t *testing.T) {
 	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: trap, UserId: "alice", Role: pb.Role_OWNER})
 	do[*pb.LeaveResponse](s, alice, "Groups.Leave", &pb.LeaveRequest{ConversationId: trap})
 	again := s.invite(eve, trap, "alice")
-	if got := do[*pb.GetGroupResponse](s, eve, "Groups.Get", &pb.GetGroupRequest{ConversationId: trap}); got.Role != pb.Role_OWNER || got.Members != 1 || len(again.Invited) != 1 {
+	got := do[*pb.GetGroupResponse](s, eve, "Groups.Get", &pb.GetGroupRequest{ConversationId: trap})
+	if got.Role != pb.Role_OWNER || got.Members != 1 || len(again.Invited) != 1 {
 		t.Errorf("eve has %v after %v, want to be the owner, alone, with alice invited", got, again)
 	}
 }

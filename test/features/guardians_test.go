@@ -22,7 +22,9 @@ func newGuardianFixture(t *testing.T) guardianFixture {
 	f.kim, _ = f.declareAge("kim", "2011-06-15")
 	f.mum, _ = f.declareAge("mum", adult)
 	f.ex, _ = f.declareAge("ex", adult)
-	f.kim.Device, f.mum.Device, f.ex.Device = "kim's", "mum's", "ex's"
+	f.kim.Device = "kim's"
+	f.mum.Device = "mum's"
+	f.ex.Device = "ex's"
 	return f
 }
 
@@ -42,7 +44,9 @@ func TestGuardians_MinorCanRevokeLeakedCode(t *testing.T) {
 		"by a new one": func(f guardianFixture) { f.code(true) },
 		"by signing out": func(f guardianFixture) {
 			doAsServer[*pb.ConnectDeviceResponse](f.server, entity.UserCaller(1, "kim", "lost"), &pb.ConnectDeviceRequest{})
-			do[*pb.SignOutDeviceResponse](f.server, f.kim, "Devices.SignOut", &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: "lost"}})
+			do[*pb.SignOutDeviceResponse](f.server, f.kim, "Devices.SignOut", &pb.SignOutDeviceRequest{
+				Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: "lost"},
+			})
 		},
 		"by a block": func(f guardianFixture) {
 			f.Block(f.kim, f.ex)

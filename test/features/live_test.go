@@ -38,7 +38,15 @@ func (s *server) consentToLive(who entity.Caller) {
 func (s *server) startLive(who entity.Caller, conversationID uint64) *liveSender {
 	s.T.Helper()
 	s.consentToLive(who)
-	return &liveSender{server: s, who: who, conversation: conversationID, seq: do[*pb.StartLiveResponse](s, who, "Live.Start", &pb.StartLiveRequest{ConversationId: conversationID, Seconds: 3600}).Seq}
+	return &liveSender{
+		server:       s,
+		who:          who,
+		conversation: conversationID,
+		seq: do[*pb.StartLiveResponse](s, who, "Live.Start", &pb.StartLiveRequest{
+			ConversationId: conversationID,
+			Seconds:        3600,
+		}).Seq,
+	}
 }
 
 // moveNorth moves to so many metres north of the canary, and returns the signals.
@@ -245,7 +253,11 @@ func TestLive_SenderLearnsOnlyOwnExclusions(t *testing.T) {
 		want("for nobody", bob, false)
 		do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: "ann"})
 		want("for nobody, and he has blocked her", ann, true)
-		do[*pb.SetPrivacyExceptionResponse](s, ann, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_LIVE, UserIds: []string{"bob"}, Rule: pb.SetPrivacyExceptionRequest_ALLOWED})
+		do[*pb.SetPrivacyExceptionResponse](s, ann, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{
+			Act:     pb.PrivacyAction_SEE_LIVE,
+			UserIds: []string{"bob"},
+			Rule:    pb.SetPrivacyExceptionRequest_ALLOWED,
+		})
 		want("with an exception for him, who has blocked her", ann, false)
 	}
 }

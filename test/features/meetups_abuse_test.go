@@ -19,7 +19,13 @@ func (o *meetupFixture) create(by entity.Caller, req *pb.CreateMeetupRequest) ui
 }
 
 func (o *meetupFixture) attend(who entity.Caller, date, guests uint32) (*pb.Attendance, *entity.Error) {
-	reply, refused := o.Try(who, "Meetups.Answer", &pb.AnswerMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Date: date, State: pb.Attendance_GOING, Guests: guests})
+	reply, refused := o.Try(who, "Meetups.Answer", &pb.AnswerMeetupRequest{
+		ConversationId: o.tribe,
+		Seq:            o.seq,
+		Date:           date,
+		State:          pb.Attendance_GOING,
+		Guests:         guests,
+	})
 	resp, _ := reply.(*pb.AnswerMeetupResponse)
 	return resp.GetMine(), refused
 }
@@ -42,7 +48,9 @@ func (s *server) calendars(who entity.Caller) int {
 func TestMeetups_OpeningTribeRevealsNoAddressOfMinor(t *testing.T) {
 	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{})
-	owner, kid, stranger := o.people[0], o.people[1], o.SignUp("stranger")
+	owner := o.people[0]
+	kid := o.people[1]
+	stranger := o.SignUp("stranger")
 	show := func(to pb.Conversation_Visibility) (refused *entity.Error) {
 		_, refused = o.Try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: o.tribe, Visibility: to})
 		return refused
@@ -102,7 +110,11 @@ func TestMeetups_BannedOrganisersDoNotUseQuota(t *testing.T) {
 	o := newMeetupFixture(t, 6, &pb.CreateMeetupRequest{})
 	for _, p := range o.people[1:] {
 		for range 20 {
-			_, _ = o.Try(p, "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Starts: "2027-12-01T10:00", Ends: "2027-12-01T11:00", Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}))
+			_, _ = o.Try(p, "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{
+				Starts:  "2027-12-01T10:00",
+				Ends:    "2027-12-01T11:00",
+				Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME},
+			}))
 		}
 		o.ban(p)
 	}
@@ -118,11 +130,17 @@ func TestMeetups_OrganiserCannotSpamPushes(t *testing.T) {
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", tribe, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
-	seq := p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-09T10:00" ends: "2026-01-09T11:00"`, tribe).(*pb.CreateMeetupResponse).Seq
+	seq := p.run("ann", "Meetups.Create",
+		`conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-09T10:00" ends: "2026-01-09T11:00"`,
+		tribe).(*pb.CreateMeetupResponse).Seq
 	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: MAYBE", tribe, seq)
 	pushes := 0
 	for i := range 50 {
-		_, _ = p.Try(caller(1, "ann"), "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: tribe, Seq: seq, Address: proto.String(fmt.Sprint("door ", i))})
+		_, _ = p.Try(caller(1, "ann"), "Meetups.Change", &pb.ChangeMeetupRequest{
+			ConversationId: tribe,
+			Seq:            seq,
+			Address:        proto.String(fmt.Sprint("door ", i)),
+		})
 		p.moveTime(time.Second)
 		pushes += len(p.deliver(p.dueDevices()))
 	}
@@ -150,7 +168,10 @@ func TestMeetups_UnreadReminderDoesNotHideMention(t *testing.T) {
 	o.WaitAndSettle(9 * 24 * time.Hour)
 	before := fmt.Sprint(o.notices(o.people[1]))
 	thread := do[*pb.OpenThreadResponse](o.server, o.people[0], "Comments.Open", &pb.OpenThreadRequest{ConversationId: o.tribe, Seq: o.seq}).ConversationId
-	do[*pb.SendResponse](o.server, o.people[0], "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: textWithEntity("bring the key", "mention", o.people[1].User)})
+	do[*pb.SendResponse](o.server, o.people[0], "Messages.Send", &pb.SendRequest{
+		ConversationId: thread,
+		Content:        textWithEntity("bring the key", "mention", o.people[1].User),
+	})
 	if after := fmt.Sprint(o.notices(o.people[1])); after == before {
 		t.Errorf("after a mention there is still only %s", after)
 	}
@@ -204,7 +225,11 @@ func TestMeetups_SeatAdmitsOnePerson(t *testing.T) {
 	entered := 0
 	for range 3 {
 		_, _ = o.attend(o.people[1], 1, 0)
-		reply, refused := o.Try(o.people[0], "Meetups.CheckIn", &pb.CheckInRequest{ConversationId: o.tribe, Seq: o.seq, Code: o.get(o.people[1]).Mine.GetCode()})
+		reply, refused := o.Try(o.people[0], "Meetups.CheckIn", &pb.CheckInRequest{
+			ConversationId: o.tribe,
+			Seq:            o.seq,
+			Code:           o.get(o.people[1]).Mine.GetCode(),
+		})
 		if refused == nil && !reply.(*pb.CheckInResponse).Again {
 			entered++
 		}
@@ -275,7 +300,8 @@ func TestMeetups_ListsHundredTribesWithinMinimumLimits(t *testing.T) {
 	if _, refused := o.Try(o.people[1], "Meetups.Mine", &pb.MyMeetupsRequest{}); refused != nil {
 		t.Errorf("the list: %v", refused)
 	}
-	if out := o.CallInternal(o.people[1], "Calendars.Read", &pb.ReadCalendarRequest{}); out.Err != nil || strings.Count(fmt.Sprint(out.Reply), "BEGIN:VEVENT") != 99 {
+	out := o.CallInternal(o.people[1], "Calendars.Read", &pb.ReadCalendarRequest{})
+	if out.Err != nil || strings.Count(fmt.Sprint(out.Reply), "BEGIN:VEVENT") != 99 {
 		t.Errorf("the calendar has %d of 99 dates: %v", strings.Count(fmt.Sprint(out.Reply), "BEGIN:VEVENT"), out.Err)
 	}
 }
@@ -345,7 +371,11 @@ func TestMeetups_NewAddressNotifiesOnceForAllDates(t *testing.T) {
 	for date := range uint32(3) {
 		_, _ = o.attend(o.people[1], date+2, 0)
 	}
-	do[*pb.ChangeMeetupResponse](o.server, o.people[0], "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String("The bridge")})
+	do[*pb.ChangeMeetupResponse](o.server, o.people[0], "Meetups.Change", &pb.ChangeMeetupRequest{
+		ConversationId: o.tribe,
+		Seq:            o.seq,
+		Address:        proto.String("The bridge"),
+	})
 	o.WaitAndSettle(time.Second)
 	if all := o.notices(o.people[1]); len(all) != 1 || all[0].Date != 2 {
 		t.Errorf("they find %v, want one notice about their first date", all)
@@ -356,12 +386,15 @@ func TestMeetups_BlockedModeratorGetsNoSeatOrAddress(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
-	seq := p.run("bob", "Meetups.Create", `conversation_id: %d title: "Dinner" zone: "UTC" starts: "2026-01-03T10:00" ends: "2026-01-03T11:00" address: "5 Elm St"`, tribe).(*pb.CreateMeetupResponse).Seq
+	seq := p.run("bob", "Meetups.Create",
+		`conversation_id: %d title: "Dinner" zone: "UTC" starts: "2026-01-03T10:00" ends: "2026-01-03T11:00" address: "5 Elm St"`,
+		tribe).(*pb.CreateMeetupResponse).Seq
 	going := &pb.AnswerMeetupRequest{ConversationId: tribe, Seq: seq, State: pb.Attendance_GOING}
 	p.runAsServer("ann", going)
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
 	_, refused := p.Try(caller(1, "ann"), "Meetups.Answer", going)
-	if got := p.run("ann", "Meetups.Get", "conversation_id: %d seq: %d", tribe, seq).(*pb.GetMeetupResponse).Meetup; refused == nil || got.Address != "" || got.Going != 0 {
+	got := p.run("ann", "Meetups.Get", "conversation_id: %d seq: %d", tribe, seq).(*pb.GetMeetupResponse).Meetup
+	if refused == nil || got.Address != "" || got.Going != 0 {
 		t.Errorf("her answer gets %v and she sees %v, want a refusal, no address and no seat", refused, got)
 	}
 }

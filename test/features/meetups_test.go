@@ -33,7 +33,14 @@ func newMeetupFixture(t *testing.T, members int, req *pb.CreateMeetupRequest) *m
 }
 
 func (o *meetupFixture) withDefaults(req *pb.CreateMeetupRequest) *pb.CreateMeetupRequest {
-	all := &pb.CreateMeetupRequest{ConversationId: o.tribe, Title: "Paddle", Address: "canary lane", Zone: "UTC", Starts: "2026-01-10T10:00", Ends: "2026-01-10T12:00"}
+	all := &pb.CreateMeetupRequest{
+		ConversationId: o.tribe,
+		Title:          "Paddle",
+		Address:        "canary lane",
+		Zone:           "UTC",
+		Starts:         "2026-01-10T10:00",
+		Ends:           "2026-01-10T12:00",
+	}
 	proto.Merge(all, req)
 	return all
 }
@@ -65,9 +72,15 @@ func TestMeetups_LargeWaitlistIsProcessedInPages(t *testing.T) {
 			t.Fatalf("person %d waits on place %d, want %d", i, got, want)
 		}
 	}
-	do[*pb.ChangeMeetupResponse](o.server, o.people[0], "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Seats: proto.Uint32(330)})
+	do[*pb.ChangeMeetupResponse](o.server, o.people[0], "Meetups.Change", &pb.ChangeMeetupRequest{
+		ConversationId: o.tribe,
+		Seq:            o.seq,
+		Seats:          proto.Uint32(330),
+	})
 	o.WaitAndSettle(time.Second)
-	if last, next := o.get(o.people[330]), o.get(o.people[331]); last.Going != 330 || last.Address == "" || next.Mine.Place != 1 || next.Address != "" || o.countNotified(pb.PostNotice_SEATED) != 320 {
+	last, next := o.get(o.people[330]), o.get(o.people[331])
+	if last.Going != 330 || last.Address == "" || next.Mine.Place != 1 || next.Address != "" ||
+		o.countNotified(pb.PostNotice_SEATED) != 320 {
 		t.Errorf("with 330 seats %d were told, the last to get one has %v, and the next %v", o.countNotified(pb.PostNotice_SEATED), last, next)
 	}
 	o.WaitAndSettle(9 * 24 * time.Hour)
@@ -89,7 +102,12 @@ func TestMeetups_RepeatedReschedulingNotifiesOnce(t *testing.T) {
 	}
 	for minute := range 10 {
 		starts := fmt.Sprintf("2026-01-10T11:0%d", minute)
-		do[*pb.MoveMeetupResponse](o.server, o.people[0], "Meetups.Move", &pb.MoveMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Starts: starts, Ends: "2026-01-10T12:00"})
+		do[*pb.MoveMeetupResponse](o.server, o.people[0], "Meetups.Move", &pb.MoveMeetupRequest{
+			ConversationId: o.tribe,
+			Seq:            o.seq,
+			Starts:         starts,
+			Ends:           "2026-01-10T12:00",
+		})
 	}
 	if n := o.countNotified(pb.PostNotice_RESCHEDULED); n != 30 {
 		t.Errorf("the moves themselves have told %d people, want one page", n)
@@ -204,7 +222,9 @@ func TestMeetups_RemovedAttendeeCanBeReadmitted(t *testing.T) {
 	p := newPushFixture(t)
 	tribe, seq := p.createMutedMeetup()
 	p.run("ann", "Meetups.RemoveAttendee", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
-	if away := p.run("ann", "Meetups.Attendees", "conversation_id: %d seq: %d state: REMOVED_BY_ORGANISER", tribe, seq).(*pb.MeetupAttendeesResponse).People; len(away) != 1 {
+	away := p.run("ann", "Meetups.Attendees", "conversation_id: %d seq: %d state: REMOVED_BY_ORGANISER", tribe,
+		seq).(*pb.MeetupAttendeesResponse).People
+	if len(away) != 1 {
 		t.Errorf("turned away are %v, want bob", away)
 	}
 	p.run("ann", "Meetups.RemoveAttendee", `conversation_id: %d seq: %d user_id: "bob" undo: true`, tribe, seq)
@@ -234,7 +254,8 @@ func TestMeetups_CalendarSizeIsBounded(t *testing.T) {
 	for range 9 {
 		do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(long))
 	}
-	if got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[0], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; len(got) > 400<<10 || !strings.Contains(got, "Paddle") {
+	got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[0], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar
+	if len(got) > 400<<10 || !strings.Contains(got, "Paddle") {
 		t.Errorf("it has %d bytes", len(got))
 	}
 }
@@ -246,7 +267,8 @@ func TestMeetups_FloodKeepsAnsweredDatesInCalendar(t *testing.T) {
 	for range 10 {
 		do[*pb.CreateMeetupResponse](o.server, o.people[2], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Recurrence: "FREQ=DAILY;COUNT=53"}))
 	}
-	if got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[1], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; strings.Count(got, "SUMMARY:Real") != 1 {
+	got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[1], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar
+	if strings.Count(got, "SUMMARY:Real") != 1 {
 		t.Error("it is missing, or there twice")
 	}
 }
@@ -267,7 +289,10 @@ func TestMeetups_CannotOutlastPostOrFile(t *testing.T) {
 	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{})
 	o.SetLimits(map[string]any{"message_ttl": 720 * time.Hour, "file_ttl": 168 * time.Hour})
 	ann := o.people[0]
-	if _, refused := o.Try(ann, "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})); refused == nil {
+	if _, refused := o.Try(ann, "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{
+		Starts: "2026-06-10T10:00",
+		Ends:   "2026-06-10T12:00",
+	})); refused == nil {
 		t.Error("a meetup is accepted that its post will not live to see")
 	}
 	for day, accepted := range map[int]bool{3: true, 10: false} {
@@ -283,11 +308,16 @@ func TestMeetups_PastDatesLeaveRoomInCalendar(t *testing.T) {
 	for series, description := range map[int]string{19: "", 6: strings.Repeat("ж", 1000)} {
 		o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
 		for range series {
-			do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Description: description, Recurrence: "FREQ=DAILY;COUNT=28"}))
+			do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{
+				Description: description,
+				Recurrence:  "FREQ=DAILY;COUNT=28",
+			}))
 		}
 		o.WaitAndSettle(38 * 24 * time.Hour)
 		for i, tribe := range []uint64{0, o.tribe} {
-			if got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[i], &pb.ReadCalendarRequest{TribeId: tribe}).Calendar; !strings.Contains(got, "SUMMARY:Real") {
+			got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[i],
+				&pb.ReadCalendarRequest{TribeId: tribe}).Calendar
+			if !strings.Contains(got, "SUMMARY:Real") {
 				t.Errorf("after %d series, calendar %d lacks the only date that is to come", series, i)
 			}
 		}

@@ -56,10 +56,16 @@ func markedContent(name, value string) *pb.Content {
 func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
 	t.Parallel()
 	c := newUnreadFixture(t, 1, slices.Concat(feature.All, []entity.Feature{gamesFeature})...)
-	who, team, reported := c.members[0], c.team, c.SignUp("reported")
+	who := c.members[0]
+	team := c.team
+	reported := c.SignUp("reported")
 	sent := do[*pb.SendResponse](c.server, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: pb.TextContent("hello")})
 	later := sent.At + 3_600_000
-	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: pb.TextContent("hello"), At: later})
+	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{
+		ConversationId: team,
+		Content:        pb.TextContent("hello"),
+		At:             later,
+	})
 	room := do[*pb.CreateRoomResponse](c.server, who, "Rooms.Create", &pb.CreateRoomRequest{Name: "room"}).ConversationId
 	c.Occupants = sim.RoomOccupants{{}: {who.User}}
 	requests := map[string]func(*pb.Content) proto.Message{

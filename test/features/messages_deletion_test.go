@@ -75,9 +75,15 @@ func TestMessages_FormerMemberRevokesOwnWithCopies(t *testing.T) {
 func TestMessages_ClientsLearnAllowedActions(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	s.SetLimits(map[string]any{"edit_window": time.Duration(0), "revoke_window_group": time.Minute, "revoke_window_direct": policy.Unlimited, "revoke_direct_by_either": true})
+	s.SetLimits(map[string]any{
+		"edit_window":             time.Duration(0),
+		"revoke_window_group":     time.Minute,
+		"revoke_window_direct":    policy.Unlimited,
+		"revoke_direct_by_either": true,
+	})
 	got := do[*pb.MessageLimitsResponse](s, caller(1, "ann"), "Messages.Limits", &pb.MessageLimitsRequest{})
-	if got.EditMs != 0 || got.RevokeGroupMs != 60_000 || got.RevokeDirectMs != -1 || !got.RevokeDirectByEither || !got.ClearDirect || got.Now != s.Now().UnixMilli() {
+	if got.EditMs != 0 || got.RevokeGroupMs != 60_000 || got.RevokeDirectMs != -1 || !got.RevokeDirectByEither ||
+		!got.ClearDirect || got.Now != s.Now().UnixMilli() {
 		t.Errorf("the limits are %v", got)
 	}
 }

@@ -112,7 +112,10 @@ func TestMessages_ForwardingTooManyAlbumsGivesAdvice(t *testing.T) {
 	}
 	req := &pb.ForwardRequest{ConversationId: s.CreateGroup(ann), ToConversationId: s.CreateGroup(ann)}
 	for range 100 {
-		sent := do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: req.ConversationId, Content: &pb.Content{Type: &pb.Content_Album{Album: album}}})
+		sent := do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{
+			ConversationId: req.ConversationId,
+			Content:        &pb.Content{Type: &pb.Content_Album{Album: album}},
+		})
 		req.Seqs = append(req.Seqs, sent.Seq)
 	}
 	if _, refused := s.Try(ann, "Messages.Forward", req); refused == nil || !strings.Contains(refused.Msg, "select fewer") {

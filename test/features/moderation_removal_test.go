@@ -29,7 +29,12 @@ func TestModeration_AuthorLearnsOfRemoval(t *testing.T) {
 	}
 	revoke(author, thread, d.Send(guest, thread, "one")) // No moderator.
 	revoke(owner, thread, d.Send(guest, thread, "two"))
-	if _, err := d.Try(author, "Messages.Revoke", &pb.RevokeRequest{ConversationId: thread, Seq: d.Send(guest, thread, "three"), Reason: "a letter"}); err == nil {
+	_, err := d.Try(author, "Messages.Revoke", &pb.RevokeRequest{
+		ConversationId: thread,
+		Seq:            d.Send(guest, thread, "three"),
+		Reason:         "a letter",
+	})
+	if err == nil {
 		t.Error("any member can give a reason")
 	}
 	do[*pb.RevokeResponse](d.server, owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: post, Reason: "Rule 1"})

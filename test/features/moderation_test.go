@@ -61,7 +61,9 @@ func reportTexts(cases ...*pb.GetCaseResponse) (texts []string) {
 func TestModeration_TribeReportGoesOnlyToStaff(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
-	owner, admin, stranger := g.people[0], g.people[1], g.SignUp("stranger")
+	owner := g.people[0]
+	admin := g.people[1]
+	stranger := g.SignUp("stranger")
 	do[*pb.SetRoleResponse](g.server, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: g.tribe, UserId: admin.User, Role: pb.Role_ADMIN})
 	cover := g.add(admin, 0)
 	describe := func(text string) {
@@ -87,7 +89,8 @@ func TestModeration_TribeReportGoesOnlyToStaff(t *testing.T) {
 		t.Error("the uploader's erasure deleted the cover from an open case")
 	}
 	do[*pb.ChangeTribeResponse](g.server, owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: g.tribe, Visibility: pb.Conversation_HIDDEN})
-	if _, err := g.Try(g.SignUp("other"), "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Reason: 1}); err == nil || err.Code != entity.NotFound {
+	_, err := g.Try(g.SignUp("other"), "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Reason: 1})
+	if err == nil || err.Code != entity.NotFound {
 		t.Errorf("a stranger reports a hidden tribe: %v, want not_found", err)
 	}
 }
@@ -101,7 +104,11 @@ func TestModeration_PageReportsGoToStaff(t *testing.T) {
 	g.tribe = do[*pb.OpenPageResponse](g.server, star, "Pages.Open", &pb.OpenPageRequest{}).ConversationId
 	g.openTo(star, pb.Audience_EVERYBODY)
 	g.follow(fan, "star")
-	g.seq = do[*pb.CreateAlbumResponse](g.server, star, "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "Caves", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}).Seq
+	g.seq = do[*pb.CreateAlbumResponse](g.server, star, "Albums.Create", &pb.CreateAlbumRequest{
+		ConversationId: g.tribe,
+		Title:          "Caves",
+		Readers:        &pb.Readers{Kind: pb.Readers_PUBLIC},
+	}).Seq
 	ref := g.add(star, 1)
 	thread := do[*pb.OpenThreadResponse](g.server, fan, "Comments.Open", &pb.OpenThreadRequest{ConversationId: g.tribe, Seq: g.seq}).ConversationId
 	for _, req := range []*pb.SendReportRequest{{Seq: g.seq, ItemId: 1}, {ConversationId: thread, Seq: g.Send(fan, thread, "rude")}, {Seq: g.seq}, {}} {
@@ -112,7 +119,8 @@ func TestModeration_PageReportsGoToStaff(t *testing.T) {
 	if len(all) != 4 || !g.canFetchEvidence(moderator, all[0], ref) {
 		t.Fatalf("staff have %v, want four cases and the image", all)
 	}
-	if _, err := g.Try(star, "Cases.List", &pb.ListCasesRequest{TribeId: g.tribe}); err == nil || g.canFetchEvidence(fan, all[0], ref) || g.canFetch(moderator, ref) {
+	_, err := g.Try(star, "Cases.List", &pb.ListCasesRequest{TribeId: g.tribe})
+	if err == nil || g.canFetchEvidence(fan, all[0], ref) || g.canFetch(moderator, ref) {
 		t.Error("the owner of the page lists its cases, a follower fetches their file, or a key fetches that of a post")
 	}
 	for _, c := range all[:2] {
@@ -169,7 +177,8 @@ func TestModeration_500ReportsMakeOneCase(t *testing.T) {
 	}
 	d.decideReport(moderator, all[0], pb.CaseDecision_REMOVE)
 	for _, who := range reporters {
-		if got := do[*pb.MyCasesResponse](d.server, who, "Cases.Mine", &pb.MyCasesRequest{}).Cases; len(got) != 1 || got[0].Outcome != pb.CaseDecision_REMOVE || !got[0].Unread {
+		got := do[*pb.MyCasesResponse](d.server, who, "Cases.Mine", &pb.MyCasesRequest{}).Cases
+		if len(got) != 1 || got[0].Outcome != pb.CaseDecision_REMOVE || !got[0].Unread {
 			t.Fatalf("%s has the cases %v, want one unread removal", who.User, got)
 		}
 	}
@@ -183,7 +192,10 @@ func TestModeration_ReportedForwardOutlivesOriginal(t *testing.T) {
 	direct := g.OpenDirect(author, spreader)
 	image := g.uploadImage(author)
 	seq := do[*pb.SendResponse](g.server, author, "Messages.Send", &pb.SendRequest{ConversationId: direct, Content: image}).Seq
-	group := do[*pb.CreateTribeGroupResponse](g.server, spreader, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: g.tribe, Name: "crew"}).ConversationId
+	group := do[*pb.CreateTribeGroupResponse](g.server, spreader, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{
+		TribeId: g.tribe,
+		Name:    "crew",
+	}).ConversationId
 	g.Join(g.people[2], group)
 	g.forwardTo(spreader, direct, group, seq)
 	g.sendReport(g.people[2], &pb.SendReportRequest{ConversationId: group, Seq: g.Send(spreader, group, "look") - 1})
@@ -205,17 +217,33 @@ func TestModeration_ReportCarriesNoTextFromBannedOrToMinor(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
 	kid, eve := d.people[1], d.people[2]
-	do[*pb.AssignRolesResponse](d.server, d.people[0], "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: kid.User, Give: []uint32{1}})
+	do[*pb.AssignRolesResponse](d.server, d.people[0], "Groups.AssignRoles", &pb.AssignRolesRequest{
+		ConversationId: d.tribe,
+		UserId:         kid.User,
+		Give:           []uint32{1},
+	})
 	d.correctToMinor(kid)
-	group := do[*pb.CreateTribeGroupResponse](d.server, d.people[0], "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "crew"}).ConversationId
+	group := do[*pb.CreateTribeGroupResponse](d.server, d.people[0], "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{
+		TribeId: d.tribe,
+		Name:    "crew",
+	}).ConversationId
 	d.Join(eve, group)
 	seq := d.Send(d.people[0], group, "hello")
 	d.ban(eve)
 	do[*pb.SendReportResponse](d.server, eve, "Reports.Send", &pb.SendReportRequest{ConversationId: group, Seq: seq, Reason: pb.Case_SPAM, Text: "banned"})
-	do[*pb.SendReportResponse](d.server, d.SignUp("stranger"), "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.Case_SPAM, Text: "stranger"})
+	do[*pb.SendReportResponse](d.server, d.SignUp("stranger"), "Reports.Send", &pb.SendReportRequest{
+		ConversationId: d.tribe,
+		Seq:            d.post,
+		Reason:         pb.Case_SPAM,
+		Text:           "stranger",
+	})
 	adult := d.SignUp("adult")
 	d.Join(adult, d.tribe)
-	do[*pb.AssignRolesResponse](d.server, d.people[0], "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: adult.User, Give: []uint32{1}})
+	do[*pb.AssignRolesResponse](d.server, d.people[0], "Groups.AssignRoles", &pb.AssignRolesRequest{
+		ConversationId: d.tribe,
+		UserId:         adult.User,
+		Give:           []uint32{1},
+	})
 	texts := func(c entity.Caller) []string { return reportTexts(d.cases(c, d.tribe)...) }
 	if got := texts(kid); !slices.Equal(got, []string{"", ""}) {
 		t.Errorf("a minor reads %q", got)
@@ -228,7 +256,11 @@ func TestModeration_ReportCarriesNoTextFromBannedOrToMinor(t *testing.T) {
 func TestModeration_BlockedStrangerCannotWriteInReports(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
-	ann, bob, cat, ex, eve := d.people[0], d.people[1], d.people[2], d.SignUp("ex"), d.SignUp("eve")
+	ann := d.people[0]
+	bob := d.people[1]
+	cat := d.people[2]
+	ex := d.SignUp("ex")
+	eve := d.SignUp("eve")
 	post := d.postFor(bob, pb.TextContent("hello"), pb.Readers_PUBLIC)
 	d.Block(ann, ex)
 	d.Block(ann, cat) // If the text of a member were dropped, blocks would find out who has reported.
@@ -283,7 +315,8 @@ func TestModeration_MildReportsDoNotDisplaceSevereOne(t *testing.T) {
 func TestModeration_VisitorsReportDoesNotSilenceMembers(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
-	owner, post := g.people[0], g.postFor(g.people[1], pb.TextContent("rude"), pb.Readers_PUBLIC)
+	owner := g.people[0]
+	post := g.postFor(g.people[1], pb.TextContent("rude"), pb.Readers_PUBLIC)
 	for i := range 30 { // More than a case stores.
 		g.sendReport(g.SignUp(fmt.Sprint("visitor", i)), &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
 	}
@@ -297,7 +330,8 @@ func TestModeration_NoticesDoNotDependOnBlocks(t *testing.T) {
 	t.Parallel()
 	noticed := func(blocks bool) (why []pb.PostNotice_Why) {
 		g := newAlbumFixture(t, 2)
-		owner, visitor := g.people[0], g.SignUp("visitor")
+		owner := g.people[0]
+		visitor := g.SignUp("visitor")
 		g.add(g.people[1], 1)
 		if blocks {
 			g.Block(owner, visitor)

@@ -28,7 +28,9 @@ func TestNearby_WorksAtGridIrregularities(t *testing.T) {
 		s.showNearby(names[0], cellAt(two[0]), 0)
 		s.showNearby(names[1], cellAt(two[1]), 0)
 		for i, name := range names {
-			if got := s.findNearby(name, "").People; len(got) != 1 || got[0].UserId != names[1-i] || float64(got[0].WithinKm)*1000 < geo.DistanceMetres(two[0], two[1]) {
+			got := s.findNearby(name, "").People
+			if len(got) != 1 || got[0].UserId != names[1-i] ||
+				float64(got[0].WithinKm)*1000 < geo.DistanceMetres(two[0], two[1]) {
 				t.Errorf("%s: %s finds %v", place, name, got)
 			}
 		}

@@ -195,7 +195,9 @@ func TestNearby_FindMatchesFullScan(t *testing.T) {
 			got[p.UserId] += p.WithinKm
 		}
 		for who, a := range where {
-			if km, near := geo.DistanceBand(where[me], a); near && who != me && slices.Contains(where[me].Parent(geo.Coarsest).WithNeighbours(), a.Parent(geo.Coarsest)) {
+			km, near := geo.DistanceBand(where[me], a)
+			if near && who != me &&
+				slices.Contains(where[me].Parent(geo.Coarsest).WithNeighbours(), a.Parent(geo.Coarsest)) {
 				want[who] = km
 			}
 		}
@@ -264,7 +266,8 @@ func TestNearby_NoRowKeepsPastLocation(t *testing.T) {
 			knows := func(a geo.Area) (found bool) {
 				district := binary.BigEndian.AppendUint64(nil, a.District())
 				_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // A model does not fail.
-					found = bytes.Contains(key, district) || bytes.Contains(val, []byte(a.String())) || bytes.Contains(val, binary.LittleEndian.AppendUint64(nil, uint64(a)))
+					found = bytes.Contains(key, district) || bytes.Contains(val, []byte(a.String())) ||
+						bytes.Contains(val, binary.LittleEndian.AppendUint64(nil, uint64(a)))
 					return !found
 				})
 				return found

@@ -30,7 +30,9 @@ func (p *pushFixture) createMutedThread() (tribe, post, thread uint64) {
 func (p *pushFixture) createMutedMeetup() (tribe, seq uint64) {
 	tribe = p.createJoinedTribe()
 	p.mute(tribe)
-	seq = p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00"`, tribe).(*pb.CreateMeetupResponse).Seq
+	seq = p.run("ann", "Meetups.Create",
+		`conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00"`,
+		tribe).(*pb.CreateMeetupResponse).Seq
 	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 	return tribe, seq
 }
@@ -247,7 +249,9 @@ func TestNotices_AssistantDoesNotBypassBlock(t *testing.T) {
 	p.run("ann", "Groups.Invite", "conversation_id: %d user_ids: %q", p.group, assistant)
 	p.run("bob", "Privacy.Block", `user_id: "cat"`)
 	for who, pushed := range map[string]int{"cat": 0, "ann": 1} {
-		question := p.run(who, "Messages.Send", `conversation_id: %d content {text {text: "@" entities {type: "mention" length: 1 value: %q}}}`, p.group, assistant)
+		question := p.run(who, "Messages.Send",
+			`conversation_id: %d content {text {text: "@" entities {type: "mention" length: 1 value: %q}}}`, p.group,
+			assistant)
 		p.deliver(p.dueDevices())
 		p.writeAnswer(p.group, question.(*pb.SendResponse).Seq, "Is it you, "+who+"?", pb.Generated_COMPLETE)
 		if got := p.deliver(p.dueDevices()); len(got) != pushed {
@@ -488,7 +492,9 @@ func TestNotices_NoReminderAfterDissolution(t *testing.T) {
 	for starts, want := range map[string]string{"2026-01-07T20": "[TOMORROW DISSOLVED]", "2026-01-08T10": "[DISSOLVED]"} {
 		p := newPushFixture(t)
 		tribe := p.createJoinedTribe()
-		seq := p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "%s:00" ends: "%[2]s:30"`, tribe, starts).(*pb.CreateMeetupResponse).Seq
+		seq := p.run("ann", "Meetups.Create",
+			`conversation_id: %d title: "Walk" zone: "UTC" starts: "%s:00" ends: "%[2]s:30"`, tribe,
+			starts).(*pb.CreateMeetupResponse).Seq
 		p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 		p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
 		p.WaitAndSettle(time.Second)

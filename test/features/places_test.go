@@ -36,7 +36,11 @@ func (s *server) placesAround(at geo.Point, limit uint32) (all []*pb.Place) {
 
 func (s *server) groupForMap(c entity.Caller) uint64 {
 	s.T.Helper()
-	return do[*pb.CreateGroupResponse](s, c, "Groups.Create", &pb.CreateGroupRequest{Name: "team", JoinRule: pb.JoinRule_OPEN, HistoryHidden: true}).ConversationId
+	return do[*pb.CreateGroupResponse](s, c, "Groups.Create", &pb.CreateGroupRequest{
+		Name:          "team",
+		JoinRule:      pb.JoinRule_OPEN,
+		HistoryHidden: true,
+	}).ConversationId
 }
 
 func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {

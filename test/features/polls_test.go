@@ -37,7 +37,11 @@ func TestPolls_BlockHidesVoteInTribe(t *testing.T) {
 func TestPolls_VoterPagesFitMinimumLimits(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 110)
-	poll := do[*pb.CreatePollResponse](d.server, d.people[0], "Polls.Create", &pb.CreatePollRequest{ConversationId: d.tribe, Question: "Who?", Options: []string{"I"}}).Seq
+	poll := do[*pb.CreatePollResponse](d.server, d.people[0], "Polls.Create", &pb.CreatePollRequest{
+		ConversationId: d.tribe,
+		Question:       "Who?",
+		Options:        []string{"I"},
+	}).Seq
 	for _, p := range d.people {
 		do[*pb.PollVoteResponse](d.server, p, "Polls.Vote", &pb.PollVoteRequest{ConversationId: d.tribe, Seq: poll, Options: []uint32{1}})
 	}
@@ -59,7 +63,8 @@ func TestPolls_VisitorSeesOnlyPublicPolls(t *testing.T) {
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	ask := func(readers string) uint64 {
-		return p.run("ann", "Polls.Create", `conversation_id: %d question: "Where?" options: "here" readers {kind: %s}`, tribe, readers).(*pb.CreatePollResponse).Seq
+		return p.run("ann", "Polls.Create", `conversation_id: %d question: "Where?" options: "here" readers {kind: %s}`,
+			tribe, readers).(*pb.CreatePollResponse).Seq
 	}
 	public, inner := ask("PUBLIC"), ask("MEMBERS")
 	got := p.run("eve", "Polls.List", "conversation_id: %d seqs: [%d, %d]", tribe, public, inner).(*pb.ListPollsResponse).Polls

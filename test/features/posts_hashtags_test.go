@@ -14,7 +14,11 @@ import (
 func (d *tribeFixture) postHashtag(who entity.Caller, hashtag string, readers pb.Readers_Kind) uint64 {
 	content := pb.TextContent(hashtag)
 	content.GetText().Entities = []*pb.TextEntity{{Type: "hashtag", Length: uint32(conversation.UTF16Units(hashtag))}}
-	return do[*pb.SendResponse](d.server, who, "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: content, Readers: &pb.Readers{Kind: readers}}).Seq
+	return do[*pb.SendResponse](d.server, who, "Messages.Send", &pb.SendRequest{
+		ConversationId: d.tribe,
+		Content:        content,
+		Readers:        &pb.Readers{Kind: readers},
+	}).Seq
 }
 
 // hashtagPages returns the seqs and the cursor of each page with a hashtag.

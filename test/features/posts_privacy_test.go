@@ -12,7 +12,11 @@ import (
 
 func (d *tribeFixture) postFor(author entity.Caller, content *pb.Content, kind pb.Readers_Kind, chosen ...string) uint64 {
 	d.T.Helper()
-	return do[*pb.SendResponse](d.server, author, "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: content, Readers: &pb.Readers{Kind: kind, UserIds: chosen}}).Seq
+	return do[*pb.SendResponse](d.server, author, "Messages.Send", &pb.SendRequest{
+		ConversationId: d.tribe,
+		Content:        content,
+		Readers:        &pb.Readers{Kind: kind, UserIds: chosen},
+	}).Seq
 }
 
 func (d *tribeFixture) canRead(reader entity.Caller, post uint64) bool {
@@ -54,13 +58,17 @@ func TestPosts_StrangerCannotChooseMinorAsReader(t *testing.T) {
 func TestPosts_ErasureOfMinorWidensNoAudience(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
-	kid, stranger := d.people[1], d.SignUp("stranger")
+	kid := d.people[1]
+	stranger := d.SignUp("stranger")
 	d.correctToMinor(kid)
 	d.SetLimit("account_delete_messages", false)
 	post := d.postFor(kid, pb.TextContent("my school"), pb.Readers_PUBLIC)
 	d.Send(kid, d.thread, "my street")
 	d.Send(d.people[2], d.thread, "well")
-	do[*pb.SendResponse](d.server, entity.KeyCaller(1, "shop", ""), "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: pb.TextContent("from the app")})
+	do[*pb.SendResponse](d.server, entity.KeyCaller(1, "shop", ""), "Messages.Send", &pb.SendRequest{
+		ConversationId: d.thread,
+		Content:        pb.TextContent("from the app"),
+	})
 	d.DeleteAccount(kid)
 	d.WaitAndSettle(time.Second)
 	if page := d.comments(stranger, 0, ""); len(page.Comments) != 2 || d.canRead(stranger, post) {
@@ -79,10 +87,17 @@ func TestPosts_CursorRevealsNoHiddenPost(t *testing.T) {
 	d.postFor(bob, d.uploadImage(bob), pb.Readers_ONLY_ME)
 	d.postFor(eve, textWithEntity("#pregnant", "hashtag", ""), pb.Readers_ONLY_ME)
 	d.postFor(eve, d.uploadImage(eve), pb.Readers_ONLY_ME)
-	if page := do[*pb.ListPostsResponse](d.server, eve, "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe, Hashtag: "pregnant", Limit: 1}); len(page.Posts) != 1 || page.Cursor != "" {
+	if page := do[*pb.ListPostsResponse](d.server, eve, "Posts.List", &pb.ListPostsRequest{
+		ConversationId: d.tribe,
+		Hashtag:        "pregnant",
+		Limit:          1,
+	}); len(page.Posts) != 1 || page.Cursor != "" {
 		t.Errorf("the list says that a hidden post has the hashtag: %v", page)
 	}
-	if page := do[*pb.SharedFilesResponse](d.server, eve, "Files.Shared", &pb.SharedFilesRequest{ConversationId: d.tribe, Limit: 1}); len(page.Events) != 1 || page.Before != 0 {
+	if page := do[*pb.SharedFilesResponse](d.server, eve, "Files.Shared", &pb.SharedFilesRequest{
+		ConversationId: d.tribe,
+		Limit:          1,
+	}); len(page.Events) != 1 || page.Before != 0 {
 		t.Errorf("the list says that post %d has a file", page.Before-1)
 	}
 }
@@ -94,13 +109,21 @@ func TestPosts_BannedAuthorLearnsNoMembers(t *testing.T) {
 	post := d.postFor(eve, pb.TextContent("hello"), pb.Readers_MEMBERS)
 	d.ban(eve)
 	choose := func(id string) string {
-		_, refused := d.Try(eve, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: post, Readers: &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{id}}})
+		_, refused := d.Try(eve, "Posts.Change", &pb.ChangePostRequest{
+			ConversationId: d.tribe,
+			Seq:            post,
+			Readers:        &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{id}},
+		})
 		return fmt.Sprint(refused)
 	}
 	if outsider, member := choose("stranger"), choose(d.people[1].User); member != outsider {
 		t.Errorf("the answer is %q about a member, and %q about somebody else", member, outsider)
 	}
-	do[*pb.ChangePostResponse](d.server, eve, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: post, Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
+	do[*pb.ChangePostResponse](d.server, eve, "Posts.Change", &pb.ChangePostRequest{
+		ConversationId: d.tribe,
+		Seq:            post,
+		Readers:        &pb.Readers{Kind: pb.Readers_ONLY_ME},
+	})
 }
 
 func TestPosts_PublicPageNeedsInformedAuthor(t *testing.T) {
@@ -121,7 +144,11 @@ func TestPosts_PublicPageNeedsInformedAuthor(t *testing.T) {
 		t.Errorf("without public pages the web has %v, and the audience is %v", seqs, widest)
 	}
 	d.SetLimit("public_pages", true)
-	do[*pb.ChangePostResponse](d.server, d.people[0], "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: d.post, Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}})
+	do[*pb.ChangePostResponse](d.server, d.people[0], "Posts.Change", &pb.ChangePostRequest{
+		ConversationId: d.tribe,
+		Seq:            d.post,
+		Readers:        &pb.Readers{Kind: pb.Readers_PUBLIC},
+	})
 	if seqs := onWeb(); !slices.Equal(seqs, []uint64{told}) {
 		t.Errorf("the web has %v, want only %d", seqs, told)
 	}
@@ -132,12 +159,26 @@ func TestPosts_RestrictedVotesAndAnswersStayRestricted(t *testing.T) {
 	chosen := func(ids ...string) *pb.Readers { return &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: ids} }
 	o := newMeetupFixture(t, 4, &pb.CreateMeetupRequest{Readers: chosen("person1")})
 	author, guest := o.people[0], o.people[1]
-	poll := do[*pb.CreatePollResponse](o.server, author, "Polls.Create", &pb.CreatePollRequest{ConversationId: o.tribe, Question: "Quit?", Options: []string{"yes", "no"}, Readers: chosen("person1")}).Seq
+	poll := do[*pb.CreatePollResponse](o.server, author, "Polls.Create", &pb.CreatePollRequest{
+		ConversationId: o.tribe,
+		Question:       "Quit?",
+		Options:        []string{"yes", "no"},
+		Readers:        chosen("person1"),
+	}).Seq
 	do[*pb.PollVoteResponse](o.server, guest, "Polls.Vote", &pb.PollVoteRequest{ConversationId: o.tribe, Seq: poll, Options: []uint32{1}})
 	o.rsvp(guest, pb.Attendance_GOING)
 	for _, seq := range []uint64{o.seq, poll} {
-		do[*pb.ChangePostResponse](o.server, author, "Posts.Change", &pb.ChangePostRequest{ConversationId: o.tribe, Seq: seq, Readers: chosen("person1", "person2")})
-		if _, refused := o.Try(author, "Posts.Change", &pb.ChangePostRequest{ConversationId: o.tribe, Seq: seq, Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}}); refused == nil {
+		do[*pb.ChangePostResponse](o.server, author, "Posts.Change", &pb.ChangePostRequest{
+			ConversationId: o.tribe,
+			Seq:            seq,
+			Readers:        chosen("person1", "person2"),
+		})
+		_, refused := o.Try(author, "Posts.Change", &pb.ChangePostRequest{
+			ConversationId: o.tribe,
+			Seq:            seq,
+			Readers:        &pb.Readers{Kind: pb.Readers_MEMBERS},
+		})
+		if refused == nil {
 			t.Errorf("post %d is shown to all members, with its answer", seq)
 		}
 	}
@@ -151,7 +192,11 @@ func TestPosts_HiddenPostsDoNotEmptyVisitorsPage(t *testing.T) {
 		if i == 0 {
 			kind = pb.Readers_PUBLIC
 		}
-		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: pb.TextContent("hi"), Readers: &pb.Readers{Kind: kind}})
+		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{
+			ConversationId: d.tribe,
+			Content:        pb.TextContent("hi"),
+			Readers:        &pb.Readers{Kind: kind},
+		})
 	}
 	if page := do[*pb.ListPostsResponse](d.server, d.SignUp("visitor"), "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}); len(page.Posts) == 0 {
 		t.Errorf("the first page is %v", page)
@@ -162,7 +207,9 @@ func TestPosts_AuthorDoesNotLearnOfOpening(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
-	seq := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "for you"}} readers {kind: CHOSEN user_ids: "bob"}`, tribe).(*pb.SendResponse).Seq
+	seq := p.run("ann", "Messages.Send",
+		`conversation_id: %d content {text {text: "for you"}} readers {kind: CHOSEN user_ids: "bob"}`,
+		tribe).(*pb.SendResponse).Seq
 	p.run("bob", "Comments.Open", "conversation_id: %d seq: %d", tribe, seq)
 	if got := p.run("ann", "Comments.List", "conversation_id: %d seq: %d", tribe, seq).(*pb.ListCommentsResponse); got.ThreadId != 0 {
 		t.Errorf("thread_id = %d before any comment, want 0", got.ThreadId)
@@ -190,7 +237,11 @@ func TestPosts_CursorRevealsNoHiddenPostType(t *testing.T) {
 	eve, second := d.people[1], d.people[2]
 	image := d.uploadImage(second)
 	for range 270 {
-		do[*pb.CreateAlbumResponse](d.server, second, "Albums.Create", &pb.CreateAlbumRequest{ConversationId: d.tribe, Title: "a", Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
+		do[*pb.CreateAlbumResponse](d.server, second, "Albums.Create", &pb.CreateAlbumRequest{
+			ConversationId: d.tribe,
+			Title:          "a",
+			Readers:        &pb.Readers{Kind: pb.Readers_ONLY_ME},
+		})
 	}
 	for range 501 {
 		d.postFor(second, image, pb.Readers_ONLY_ME)

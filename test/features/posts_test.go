@@ -30,7 +30,10 @@ func newTribeFixture(t *testing.T, members int) *tribeFixture {
 }
 
 func (d *tribeFixture) createTribeWithPost(name string) {
-	d.tribe = do[*pb.CreateTribeResponse](d.server, d.people[0], "Tribes.Create", &pb.CreateTribeRequest{Name: name, Visibility: pb.Conversation_PUBLIC}).ConversationId
+	d.tribe = do[*pb.CreateTribeResponse](d.server, d.people[0], "Tribes.Create", &pb.CreateTribeRequest{
+		Name:       name,
+		Visibility: pb.Conversation_PUBLIC,
+	}).ConversationId
 	do[*pb.ChangeGroupResponse](d.server, d.people[0], "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, JoinRule: pb.JoinRule_OPEN})
 	for _, p := range d.people[1:] {
 		d.Join(p, d.tribe)
@@ -39,7 +42,11 @@ func (d *tribeFixture) createTribeWithPost(name string) {
 }
 
 func (d *tribeFixture) publish(content *pb.Content) {
-	d.post = do[*pb.SendResponse](d.server, d.people[0], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: content, Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}).Seq
+	d.post = do[*pb.SendResponse](d.server, d.people[0], "Messages.Send", &pb.SendRequest{
+		ConversationId: d.tribe,
+		Content:        content,
+		Readers:        &pb.Readers{Kind: pb.Readers_PUBLIC},
+	}).Seq
 	d.thread = do[*pb.OpenThreadResponse](d.server, d.people[0], "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
 }
 
@@ -55,7 +62,10 @@ func TestPosts_LargestPageFitsFrame(t *testing.T) {
 			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: comment})
 		}
 	}
-	for _, reply := range []entity.Message{do[*pb.ListPostsResponse](d.server, d.people[1], "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}), d.comments(d.people[0], 0, "")} {
+	for _, reply := range []entity.Message{
+		do[*pb.ListPostsResponse](d.server, d.people[1], "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}),
+		d.comments(d.people[0], 0, ""),
+	} {
 		if page, err := wire.AppendJSON(nil, reply); err != nil || len(page) > 256<<10 {
 			t.Errorf("a %T has %d KiB (%v), want at most 256", reply, len(page)>>10, err)
 		}
@@ -73,7 +83,8 @@ func TestPosts_UserListsAreLimited(t *testing.T) {
 	if all := do[*pb.ListBrowsedResponse](s, ann, "Browsing.List", &pb.ListBrowsedRequest{}).Records; len(all) != 300 || all[0].Seq != 500 {
 		t.Errorf("there are %d records from %v on, want the latest 300", len(all), all[0])
 	}
-	if _, refused := s.Try(ann, "Favourites.Set", &pb.SetFavouriteRequest{ConversationId: 8, Seq: 1, On: true}); refused == nil || refused.Code != entity.TooLarge {
+	_, refused := s.Try(ann, "Favourites.Set", &pb.SetFavouriteRequest{ConversationId: 8, Seq: 1, On: true})
+	if refused == nil || refused.Code != entity.TooLarge {
 		t.Errorf("one more favourite: %v, want too_large", refused)
 	}
 }
@@ -118,10 +129,18 @@ func TestPosts_HiddenPostsAreSkippedInPages(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	eve, bob := caller(1, "eve"), caller(1, "bob")
-	tribe := do[*pb.CreateTribeResponse](s, eve, "Tribes.Create", &pb.CreateTribeRequest{RequestId: "1", Name: "Walks", Visibility: pb.Conversation_PUBLIC}).ConversationId
+	tribe := do[*pb.CreateTribeResponse](s, eve, "Tribes.Create", &pb.CreateTribeRequest{
+		RequestId:  "1",
+		Name:       "Walks",
+		Visibility: pb.Conversation_PUBLIC,
+	}).ConversationId
 	do[*pb.JoinResponse](s, bob, "Groups.Join", &pb.JoinRequest{ConversationId: tribe})
 	for range 6000 {
-		do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent("mine"), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
+		do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{
+			ConversationId: tribe,
+			Content:        pb.TextContent("mine"),
+			Readers:        &pb.Readers{Kind: pb.Readers_ONLY_ME},
+		})
 	}
 	last := s.Send(eve, tribe, "for all")
 	at := uint64(0)
@@ -141,7 +160,10 @@ func TestPosts_HiddenPostsAreSkippedInPages(t *testing.T) {
 	if page := s.Registry.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &pol, last, 64); page.Hidden != 1 {
 		t.Errorf("the edit of a hidden post counts as %d", page.Hidden)
 	}
-	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{ConversationId: tribe, Where: &pb.HistoryRequest_At{At: 1}}); !page.MoreAfter {
+	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{
+		ConversationId: tribe,
+		Where:          &pb.HistoryRequest_At{At: 1},
+	}); !page.MoreAfter {
 		t.Errorf("the history from a time on does not lead to the last post: %v", page)
 	}
 }
@@ -151,7 +173,11 @@ func TestPosts_ListSkipsLongHiddenRange(t *testing.T) {
 	d := newTribeFixture(t, 4)
 	posts := func(n int, readers *pb.Readers) {
 		for range n {
-			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: pb.TextContent("noise"), Readers: readers})
+			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{
+				ConversationId: d.tribe,
+				Content:        pb.TextContent("noise"),
+				Readers:        readers,
+			})
 		}
 	}
 	chosen := func(who entity.Caller) *pb.Readers {

@@ -59,7 +59,8 @@ func TestPrivacy_BlockStopsMentionsAndReceiptsInGroup(t *testing.T) {
 		}
 		do[*pb.MarkReadResponse](s, who, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: team, Seq: seq})
 	}
-	if got := do[*pb.ReadersResponse](s, all[0], "Receipts.Readers", &pb.ReadersRequest{ConversationId: team, Seq: seq}); !slices.Equal(got.Read, []string{all[2].User}) {
+	if got := do[*pb.ReadersResponse](s, all[0], "Receipts.Readers",
+		&pb.ReadersRequest{ConversationId: team, Seq: seq}); !slices.Equal(got.Read, []string{all[2].User}) {
 		t.Errorf("readers = %v, want only %s", got, all[2].User)
 	}
 }

@@ -16,10 +16,17 @@ func TestPrivacy_ExceptionCanEndAfterLimitIsLowered(t *testing.T) {
 	s := newServer(t)
 	alice := s.SignUp("alice")
 	for i := range 5 {
-		do[*pb.SetPrivacyExceptionResponse](s, alice, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_PRESENCE, UserIds: []string{fmt.Sprint("friend", i)}, Rule: pb.SetPrivacyExceptionRequest_ALLOWED})
+		do[*pb.SetPrivacyExceptionResponse](s, alice, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{
+			Act:     pb.PrivacyAction_SEE_PRESENCE,
+			UserIds: []string{fmt.Sprint("friend", i)},
+			Rule:    pb.SetPrivacyExceptionRequest_ALLOWED,
+		})
 	}
 	s.SetLimit("max_privacy_exceptions", 2)
-	do[*pb.SetPrivacyExceptionResponse](s, alice, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_PRESENCE, UserIds: []string{"friend0"}})
+	do[*pb.SetPrivacyExceptionResponse](s, alice, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{
+		Act:     pb.PrivacyAction_SEE_PRESENCE,
+		UserIds: []string{"friend0"},
+	})
 }
 
 func TestPrivacy_ExplainsRestrictionsToMinor(t *testing.T) {

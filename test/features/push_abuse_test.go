@@ -65,7 +65,9 @@ func TestPush_BlockedModeratorsCancellationsPushOnce(t *testing.T) {
 	tribe := p.createJoinedTribe()
 	p.mute(tribe)
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
-	seq := p.run("cat", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00" recurrence: "FREQ=WEEKLY;COUNT=12"`, tribe).(*pb.CreateMeetupResponse).Seq
+	seq := p.run("cat", "Meetups.Create",
+		`conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00" recurrence: "FREQ=WEEKLY;COUNT=12"`,
+		tribe).(*pb.CreateMeetupResponse).Seq
 	for date := 1; date <= 12; date++ {
 		p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d date: %d state: GOING", tribe, seq, date)
 	}
@@ -197,7 +199,9 @@ func TestPush_OrganiserCannotTrapOrSpamGuest(t *testing.T) {
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.mute(tribe)
-	seq := p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-01T01:00" ends: "2026-01-01T02:00"`, tribe).(*pb.CreateMeetupResponse).Seq
+	seq := p.run("ann", "Meetups.Create",
+		`conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-01T01:00" ends: "2026-01-01T02:00"`,
+		tribe).(*pb.CreateMeetupResponse).Seq
 	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 	p.run("ann", "Meetups.CheckIn", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
 	if n := p.countPushesOvernight(func(i int) { p.reschedule(tribe, seq, 10+i%2) }); n > 13 {
@@ -248,7 +252,9 @@ func TestPush_WithdrawnInvitationsAreLimitedAcrossAccounts(t *testing.T) {
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	for n := range 8 {
 		p.WaitAndSettle(2 * time.Hour)
-		group := p.run("ann", "Groups.Create", `request_id: "g%d" name: "Abuse" join_rule: OPEN permissions {invite: MEMBER}`, n).(*pb.CreateGroupResponse).ConversationId
+		group := p.run("ann", "Groups.Create",
+			`request_id: "g%d" name: "Abuse" join_rule: OPEN permissions {invite: MEMBER}`,
+			n).(*pb.CreateGroupResponse).ConversationId
 		p.Join(caller(1, "cat"), group)
 		p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
 		rings += len(p.deliver(p.dueDevices()))
@@ -262,7 +268,9 @@ func TestPush_WithdrawnInvitationsAreLimitedAcrossAccounts(t *testing.T) {
 	p.SignUp("dan")
 	for n := range 3 { // They cannot have somebody else charged, who withdraws nothing.
 		p.WaitAndSettle(2 * time.Hour)
-		group := p.run("dan", "Groups.Create", `request_id: "g%d" name: "Club" join_rule: OPEN permissions {invite: MEMBER}`, n).(*pb.CreateGroupResponse).ConversationId
+		group := p.run("dan", "Groups.Create",
+			`request_id: "g%d" name: "Club" join_rule: OPEN permissions {invite: MEMBER}`,
+			n).(*pb.CreateGroupResponse).ConversationId
 		p.Join(caller(1, "cat"), group)
 		p.run("dan", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
 		p.want("an honest invitation", "|New invitation")

@@ -589,7 +589,9 @@ func TestPush_MeetupChangesBypassMute(t *testing.T) {
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", tribe, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
-	seq := p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe).(*pb.CreateMeetupResponse).Seq
+	seq := p.run("ann", "Meetups.Create",
+		`conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`,
+		tribe).(*pb.CreateMeetupResponse).Seq
 	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 	p.WaitAndSettle(10 * time.Hour)
 	p.wantSent("a day before", p.dueDevices(), "Paddlers|Event starts tomorrow")
@@ -620,13 +622,22 @@ func TestPush_StricterPreviewRetracts(t *testing.T) {
 
 func TestPush_StricterPreviewRetractsInFlightButNotRead(t *testing.T) {
 	t.Parallel()
-	for method, request := range map[string]string{"Modes.SetDiscreet": "conversation_id: %d on: true", "Push.SetSettings": "settings {preview: NOTHING} # %d"} {
+	for method, request := range map[string]string{
+		"Modes.SetDiscreet": "conversation_id: %d on: true",
+		"Push.SetSettings":  "settings {preview: NOTHING} # %d",
+	} {
 		p := newPushFixture(t)
 		p.say("ann", p.direct, "secret")
 		p.dueDevices()
 		c := p.runAsServer("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse)
 		p.run("bob", method, request, p.direct)
-		p.runAsServer("bob", &pb.RecordPushResultRequest{DeviceId: "phone", Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.Seq, Outcome: pb.RecordPushResultRequest_SHOWN})
+		p.runAsServer("bob", &pb.RecordPushResultRequest{
+			DeviceId:  "phone",
+			Notice:    c.Notice,
+			TokenTurn: c.TokenTurn,
+			Seq:       c.Notification.Seq,
+			Outcome:   pb.RecordPushResultRequest_SHOWN,
+		})
 		p.wantSent("on its way at "+method, []string{"bob/phone"}, blanked)
 
 		p = newPushFixture(t)

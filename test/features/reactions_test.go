@@ -13,7 +13,16 @@ func TestReactions_NeedEmojiAndNamesNeedVisibleText(t *testing.T) {
 	alice := s.SignUp("alice")
 	team := s.CreateGroup(alice)
 	seq := s.Send(alice, team, "hello")
-	for emoji, want := range map[string]bool{"👍🏽": true, "👩\u200d👩\u200d👧": true, "1️⃣": true, "ℹ️": true, "🇩🇪": true, "win.example": false, "👍0800123": false, "加我": false} {
+	for emoji, want := range map[string]bool{
+		"👍🏽":              true,
+		"👩\u200d👩\u200d👧": true,
+		"1️⃣":             true,
+		"ℹ️":              true,
+		"🇩🇪":              true,
+		"win.example":     false,
+		"👍0800123":        false,
+		"加我":              false,
+	} {
 		if _, refused := s.Try(alice, "Reactions.React", &pb.ReactRequest{ConversationId: team, Seq: seq, Emoji: []string{emoji}}); (refused == nil) != want {
 			t.Errorf("the reaction %q gets %v", emoji, refused)
 		}

@@ -81,7 +81,12 @@ func TestReminders_CommentReminderCannotOutlastPost(t *testing.T) {
 	p.WaitAndSettle(20 * 24 * time.Hour)
 	comment := p.say("bob", thread, "nice")
 	for days, accepted := range map[int]bool{5: true, 15: false} {
-		if _, refused := p.Try(caller(1, "bob"), "Reminders.Set", &pb.SetReminderRequest{ConversationId: thread, Seq: comment, At: p.Now().AddDate(0, 0, days).UnixMilli()}); (refused == nil) != accepted {
+		_, refused := p.Try(caller(1, "bob"), "Reminders.Set", &pb.SetReminderRequest{
+			ConversationId: thread,
+			Seq:            comment,
+			At:             p.Now().AddDate(0, 0, days).UnixMilli(),
+		})
+		if (refused == nil) != accepted {
 			t.Errorf("one in %d days gets %v", days, refused)
 		}
 	}

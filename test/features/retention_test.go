@@ -26,7 +26,8 @@ func TestRetention_TribeCoverOutlivesFileTTL(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 1)
 	d.SetLimit("file_ttl", 168*time.Hour)
-	ann, image := d.people[0], d.uploadImage(d.people[0])
+	ann := d.people[0]
+	image := d.uploadImage(d.people[0])
 	d.postFor(ann, image, pb.Readers_KIND_UNSPECIFIED)
 	for i, cover := range []string{image.GetImage().Media.Ref, ""} {
 		do[*pb.ChangeTribeResponse](d.server, ann, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: d.tribe, Cover: &cover})
@@ -45,7 +46,12 @@ func TestRetention_PollsAndRemindersExpireWithMessage(t *testing.T) {
 	do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: group, Seconds: 86_400})
 	seq := s.Send(ann, group, "hello")
 	for wait, accepted := range map[time.Duration]bool{24 * time.Hour: true, 25 * time.Hour: false} {
-		_, poll := s.Try(ann, "Polls.Create", &pb.CreatePollRequest{ConversationId: group, Question: "Tea?", Options: []string{"yes", "no"}, Seconds: uint32(wait.Seconds())})
+		_, poll := s.Try(ann, "Polls.Create", &pb.CreatePollRequest{
+			ConversationId: group,
+			Question:       "Tea?",
+			Options:        []string{"yes", "no"},
+			Seconds:        uint32(wait.Seconds()),
+		})
 		_, reminder := s.Try(ann, "Reminders.Set", &pb.SetReminderRequest{ConversationId: group, Seq: seq, At: s.Now().Add(wait - time.Minute).UnixMilli()})
 		if (poll == nil) != accepted || (reminder == nil) != accepted {
 			t.Errorf("for %v a poll gets %v, and a reminder %v", wait, poll, reminder)

@@ -69,7 +69,11 @@ func TestRooms_SpeakingWritesNothing(t *testing.T) {
 	room := s.createRoom(ann, "bob")
 	bursts := ""
 	for i, c := range []entity.Caller{caller(1, "bob"), ann, entity.KeyCaller(1, "shop", "")} {
-		call, _ := s.Registry.NewCall(s.Registry.ByName("Rooms.Send"), c, &pb.SendToRoomRequest{ConversationId: room, Content: pb.TextContent("hello"), Priority: pb.SendToRoomRequest_Priority(i)})
+		call, _ := s.Registry.NewCall(s.Registry.ByName("Rooms.Send"), c, &pb.SendToRoomRequest{
+			ConversationId: room,
+			Content:        pb.TextContent("hello"),
+			Priority:       pb.SendToRoomRequest_Priority(i),
+		})
 		out, err := s.Call(call)
 		if err != nil || len(out.Signals) != 1 || len(out.Writes)+len(out.Tells)+len(out.Events) > 0 {
 			t.Fatalf("the outcome has %d signals and %d writes (%v, %v); want one signal and nothing else", len(out.Signals), len(out.Writes), out.Err, err)
@@ -105,7 +109,9 @@ func TestRooms_KeepStrangersFromMinors(t *testing.T) {
 		t.Errorf("a server key sees %s for a stranger, want what she sees", got)
 	}
 	hers := s.createRoom(eve, "mia")
-	if hidden, absent := s.setStanding(eve, hers, "mia", pb.RoomStatus_ADMIN), s.setStanding(eve, hers, "ann", pb.RoomStatus_ADMIN); hidden == nil || hidden.Msg != absent.Msg {
+	hidden := s.setStanding(eve, hers, "mia", pb.RoomStatus_ADMIN)
+	absent := s.setStanding(eve, hers, "ann", pb.RoomStatus_ADMIN)
+	if hidden == nil || hidden.Msg != absent.Msg {
 		t.Errorf("a stranger makes a minor an admin: %v, want %v", hidden, absent)
 	}
 }
@@ -168,7 +174,11 @@ func TestRooms_StorageIsLimited(t *testing.T) {
 		return s.setStanding(key, room, fmt.Sprint("admin", i), pb.RoomStatus_ADMIN)
 	})
 	attributes := until(func(i int) *entity.Error {
-		_, refused := s.Try(ann, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: fmt.Sprint(i), Value: strings.Repeat("\x01", 4096)})
+		_, refused := s.Try(ann, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{
+			ConversationId: room,
+			Key:            fmt.Sprint(i),
+			Value:          strings.Repeat("\x01", 4096),
+		})
 		return refused
 	})
 	listed := 0
@@ -182,7 +192,12 @@ func TestRooms_StorageIsLimited(t *testing.T) {
 		t.Errorf("%d admins, and %d attributes of which %d are listed; want 99, 100 and 100", admins, attributes, listed)
 	}
 	s.SignUp("mallory")
-	do[*pb.SetRoomStatusResponse](s, ann, "Rooms.SetStatus", &pb.SetRoomStatusRequest{ConversationId: room, UserId: "mallory", Kind: pb.RoomStatus_MUTED, Seconds: 60})
+	do[*pb.SetRoomStatusResponse](s, ann, "Rooms.SetStatus", &pb.SetRoomStatusRequest{
+		ConversationId: room,
+		UserId:         "mallory",
+		Kind:           pb.RoomStatus_MUTED,
+		Seconds:        60,
+	})
 	named := s.CountRowsWith("mallory")
 	s.Wait(2 * time.Hour)
 	if s.CountRowsWith("mallory") != named-1 {

@@ -90,7 +90,8 @@ func compareCensus(t *testing.T, before, after sim.StoreStats, mayGrow map[strin
 		then := before.Tables[name]
 		now := after.Tables[name]
 		if mayGrow[name] != "" {
-			was.Bytes, is.Bytes = was.Bytes-then.Bytes, is.Bytes-now.Bytes
+			was.Bytes = was.Bytes - then.Bytes
+			is.Bytes = is.Bytes - now.Bytes
 			continue
 		}
 		if now.Rows > int(slack*float64(then.Rows))+few {

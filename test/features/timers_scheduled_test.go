@@ -21,7 +21,11 @@ func TestTimers_ScheduledMessagesKeepOrder(t *testing.T) {
 	want := []string{"hello"}
 	for i, wait := range []time.Duration{time.Minute, 3 * time.Minute, 3 * time.Minute} {
 		want = append(want, fmt.Sprint("part ", i))
-		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: pb.TextContent(want[i+1]), At: s.Now().Add(wait).UnixMilli()})
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{
+			ConversationId: chat,
+			Content:        pb.TextContent(want[i+1]),
+			At:             s.Now().Add(wait).UnixMilli(),
+		})
 	}
 	s.failQueriesTo(ann)
 	s.WaitAndSettle(2 * time.Minute)
@@ -40,7 +44,11 @@ func TestTimers_SendsHundredLongMessagesAtOnce(t *testing.T) {
 	group := s.CreateGroup(ann)
 	long := strings.Repeat("\u82b1", 4000)
 	for range 100 {
-		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: pb.TextContent(long), At: s.Now().Add(time.Minute).UnixMilli()})
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{
+			ConversationId: group,
+			Content:        pb.TextContent(long),
+			At:             s.Now().Add(time.Minute).UnixMilli(),
+		})
 	}
 	s.WaitAndSettle(time.Hour)
 	if s.CountRows("ScheduledMessage") != 0 || s.CountRowsWith(long) != 100 {
@@ -58,12 +66,21 @@ func TestTimers_SchedulingHasDailyQuota(t *testing.T) {
 		_, err := s.Try(ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: s.CreateGroup(ann), Content: long, At: s.Now().Add(in).UnixMilli()})
 		return err == nil
 	}
-	if got := []bool{schedules(time.Hour), schedules(time.Hour), schedules(time.Hour), schedules(25 * time.Hour)}; !slices.Equal(got, []bool{true, true, false, true}) {
+	got := []bool{schedules(time.Hour), schedules(time.Hour), schedules(time.Hour), schedules(25 * time.Hour)}
+	if !slices.Equal(got, []bool{true, true, false, true}) {
 		t.Errorf("three for one day and one for the next, each in a group of its own: %v", got)
 	}
 	group := s.CreateGroup(ann)
-	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: long, At: s.Now().Add(49 * time.Hour).UnixMilli()}).Id
-	if _, err := s.Try(ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, At: s.Now().Add(time.Hour).UnixMilli()}); err == nil {
+	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{
+		ConversationId: group,
+		Content:        long,
+		At:             s.Now().Add(49 * time.Hour).UnixMilli(),
+	}).Id
+	if _, err := s.Try(ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{
+		ConversationId: group,
+		Id:             id,
+		At:             s.Now().Add(time.Hour).UnixMilli(),
+	}); err == nil {
 		t.Error("she has moved one more to the day that is full")
 	}
 	do[*pb.ChangeScheduledResponse](s, ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, Now: true})
@@ -79,7 +96,11 @@ func TestTimers_RefusedMessageIsKeptForWeek(t *testing.T) {
 	team, all := s.createGroupOfSize(2)
 	bob := all[1]
 	for _, text := range []string{"tulips", "roses"} {
-		do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: pb.TextContent(text), At: s.Now().Add(time.Minute).UnixMilli()})
+		do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{
+			ConversationId: team,
+			Content:        pb.TextContent(text),
+			At:             s.Now().Add(time.Minute).UnixMilli(),
+		})
 	}
 	do[*pb.LeaveResponse](s, bob, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
 	s.WaitAndSettle(time.Hour)
@@ -106,7 +127,12 @@ func TestTimers_CannotPostponeBeyondFileTTL(t *testing.T) {
 	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: s.uploadImage(ann), At: inThreeDays()}).Id
 	for _, accepted := range []bool{true, false} {
 		s.WaitAndSettle(60 * time.Hour)
-		if _, refused := s.Try(ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, At: inThreeDays()}); (refused == nil) != accepted {
+		_, refused := s.Try(ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{
+			ConversationId: group,
+			Id:             id,
+			At:             inThreeDays(),
+		})
+		if (refused == nil) != accepted {
 			t.Errorf("on %v it gets %v", s.Now(), refused)
 		}
 	}
@@ -116,7 +142,11 @@ func TestTimers_ScheduledPostsEndWithTribe(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
 	for i := range 150 {
-		do[*pb.ScheduleResponse](d.server, d.people[i%3], "Timers.Schedule", &pb.ScheduleRequest{ConversationId: d.tribe, Content: pb.TextContent("tulips"), At: d.Now().AddDate(0, 6, 0).UnixMilli()})
+		do[*pb.ScheduleResponse](d.server, d.people[i%3], "Timers.Schedule", &pb.ScheduleRequest{
+			ConversationId: d.tribe,
+			Content:        pb.TextContent("tulips"),
+			At:             d.Now().AddDate(0, 6, 0).UnixMilli(),
+		})
 	}
 	do[*pb.DissolveTribeResponse](d.server, d.people[0], "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: d.tribe})
 	d.WaitAndSettle(40 * 24 * time.Hour)
@@ -134,7 +164,12 @@ func TestTimers_PostponingSendsNoFileTells(t *testing.T) {
 	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: s.uploadImage(ann), At: at}).Id
 	for _, content := range []*pb.Content{nil, s.uploadImage(ann)} {
 		before := s.countTells(group)
-		do[*pb.ChangeScheduledResponse](s, ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, At: at + 1, Content: content})
+		do[*pb.ChangeScheduledResponse](s, ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{
+			ConversationId: group,
+			Id:             id,
+			At:             at + 1,
+			Content:        content,
+		})
 		if got := s.countTells(group) - before; (got >= 4) != (content != nil) {
 			t.Errorf("with another image: %v; it takes %d tells", content != nil, got)
 		}
@@ -146,7 +181,11 @@ func TestTimers_SuspendedUserSendsNothing(t *testing.T) {
 	s := newServer(t)
 	alice, bob := s.SignUp("alice"), s.SignUp("bob")
 	ab := s.OpenDirect(alice, bob)
-	do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: ab, Content: pb.TextContent("spam"), At: s.Now().Add(time.Hour).UnixMilli()})
+	do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{
+		ConversationId: ab,
+		Content:        pb.TextContent("spam"),
+		At:             s.Now().Add(time.Hour).UnixMilli(),
+	})
 	do[*pb.SuspendUserResponse](s, entity.KeyCaller(1, "shop", ""), "Users.Suspend", &pb.SuspendUserRequest{UserId: "bob", Reason: "spam"})
 	s.WaitAndSettle(2 * time.Hour)
 	if got := s.texts(alice, ab); len(got) != 0 {
@@ -183,7 +222,11 @@ func TestTimers_WaitsForUnreachableAuthor(t *testing.T) {
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	chat := s.OpenDirect(ann, bob)
-	do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: pb.TextContent("later"), At: s.Now().Add(time.Minute).UnixMilli()})
+	do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{
+		ConversationId: chat,
+		Content:        pb.TextContent("later"),
+		At:             s.Now().Add(time.Minute).UnixMilli(),
+	})
 	s.failQueriesTo(ann)
 	s.WaitAndSettle(time.Hour)
 	if len(s.texts(bob, chat)) > 0 {

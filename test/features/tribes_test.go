@@ -24,16 +24,25 @@ func TestTribes_RestrictionsApplyInGroups(t *testing.T) {
 	d := newTribeFixture(t, 2)
 	owner, member := d.people[0], d.people[1]
 	group := d.createTribeGroup(member)
-	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_ADMIN, Withheld: []pb.Right_Kind{pb.Right_SEND_LINKS}}})
+	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{
+		ConversationId: d.tribe,
+		Permissions:    &pb.Permissions{Send: pb.Role_ADMIN, Withheld: []pb.Right_Kind{pb.Right_SEND_LINKS}},
+	})
 	d.Send(member, group, "only posts are for admins")
 	if _, refused := d.Try(member, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: pb.TextContent("https://example.com")}); refused == nil {
 		t.Error("a member sends a link in their own group")
 	}
-	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_MEMBER}})
+	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{
+		ConversationId: d.tribe,
+		Permissions:    &pb.Permissions{Send: pb.Role_MEMBER},
+	})
 	if _, refused := d.Try(member, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "https://example.com"}); refused == nil {
 		t.Error("a member lists a link as the name of a group")
 	}
-	if _, refused := d.Try(member, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, Announcement: proto.String("https://example.com")}); refused == nil {
+	if _, refused := d.Try(member, "Groups.Change", &pb.ChangeGroupRequest{
+		ConversationId: group,
+		Announcement:   proto.String("https://example.com"),
+	}); refused == nil {
 		t.Error("a member announces a link")
 	}
 }
@@ -71,11 +80,24 @@ func TestTribes_MemberCanDropGrantsButNotDenials(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 2)
 	owner, bob := d.people[0], d.people[1]
-	quiet := do[*pb.CreateCustomRoleResponse](d.server, owner, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: d.tribe, Name: "quiet", Allows: []pb.Right_Kind{pb.Right_DELETE_MESSAGES}, Denies: []pb.Right_Kind{pb.Right_SEND_LINKS}}).RoleId
-	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Give: []uint32{1, quiet}})
+	quiet := do[*pb.CreateCustomRoleResponse](d.server, owner, "Groups.CreateRole", &pb.CreateCustomRoleRequest{
+		ConversationId: d.tribe,
+		Name:           "quiet",
+		Allows:         []pb.Right_Kind{pb.Right_DELETE_MESSAGES},
+		Denies:         []pb.Right_Kind{pb.Right_SEND_LINKS},
+	}).RoleId
+	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{
+		ConversationId: d.tribe,
+		UserId:         bob.User,
+		Give:           []uint32{1, quiet},
+	})
 	do[*pb.SetRoleResponse](d.server, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: bob.User, Role: pb.Role_ADMIN})
 	do[*pb.SetRoleResponse](d.server, bob, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: bob.User, Role: pb.Role_MEMBER})
-	do[*pb.AssignRolesResponse](d.server, bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{1, quiet}})
+	do[*pb.AssignRolesResponse](d.server, bob, "Groups.AssignRoles", &pb.AssignRolesRequest{
+		ConversationId: d.tribe,
+		UserId:         bob.User,
+		Take:           []uint32{1, quiet},
+	})
 	do[*pb.AssignRolesResponse](d.server, bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{quiet}})
 	rights := do[*pb.GetGroupResponse](d.server, bob, "Groups.Get", &pb.GetGroupRequest{ConversationId: d.tribe}).Rights
 	if slices.Contains(rights, pb.Right_DELETE_MESSAGES) || slices.Contains(rights, pb.Right_SEND_LINKS) {
@@ -115,7 +137,10 @@ func TestTribes_BanDeletesMessagesEverywhere(t *testing.T) {
 		d.Send(d.people[1], d.thread, "canary")
 		d.Send(d.people[2], d.thread, "stays")
 	}
-	group := do[*pb.CreateTribeGroupResponse](d.server, d.people[1], "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"}).ConversationId
+	group := do[*pb.CreateTribeGroupResponse](d.server, d.people[1], "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{
+		TribeId: d.tribe,
+		Name:    "chat",
+	}).ConversationId
 	d.Join(d.people[2], group)
 	d.Send(d.people[1], group, "canary")
 	ban := &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User, DeleteMessages: true}
@@ -175,7 +200,11 @@ func TestTribes_RepeatedBansScanThreadsOnce(t *testing.T) {
 	}
 	before := d.countTells(d.tribe)
 	for range 10 {
-		do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User, DeleteMessages: true})
+		do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", &pb.RemoveRequest{
+			ConversationId: d.tribe,
+			UserId:         d.people[1].User,
+			DeleteMessages: true,
+		})
 	}
 	d.WaitAndSettle(time.Second)
 	if n := d.countTells(d.tribe) - before; n > 3*threads || d.CountRowsWith("canary") > 0 { // Each comment also takes a notice back.
@@ -239,7 +268,8 @@ func TestTribes_BlockHidesLikesPinsAndAttributes(t *testing.T) {
 	if got := p.run("bob", "Pins.List", "conversation_id: %d", tribe).(*pb.ListPinsResponse).Pins[0].By; got != "" {
 		t.Errorf("he sees that %s has pinned it", got)
 	}
-	if got := p.run("bob", "Groups.GetMembers", `conversation_id: %d user_ids: "ann"`, tribe).(*pb.GetGroupMembersResponse).Members[0].Attributes; len(got) > 0 {
+	if got := p.run("bob", "Groups.GetMembers", `conversation_id: %d user_ids: "ann"`,
+		tribe).(*pb.GetGroupMembersResponse).Members[0].Attributes; len(got) > 0 {
 		t.Errorf("he sees the attributes %v, want none", got)
 	}
 }
@@ -256,7 +286,11 @@ func TestTribes_JoiningMakesNoAcquaintance(t *testing.T) {
 		t.Error("she may write to the members of an open tribe, or of its open group")
 	}
 	for _, via := range []uint64{d.tribe, chat} {
-		if got := do[*pb.InviteAllResponse](d.server, eve, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: d.createClosedGroup(eve), Via: via}); slices.Contains(got.UserIds, ann.User) {
+		got := do[*pb.InviteAllResponse](d.server, eve, "Groups.InviteAll", &pb.InviteAllRequest{
+			ConversationId: d.createClosedGroup(eve),
+			Via:            via,
+		})
+		if slices.Contains(got.UserIds, ann.User) {
 			t.Errorf("she adds %v to a group, want only invitations", got.UserIds)
 		}
 	}

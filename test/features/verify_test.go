@@ -118,7 +118,11 @@ func TestVerify_ReportsInconsistentRows(t *testing.T) {
 		{"two with a number", func(r verifyFixture) {
 			changeRow(r, memberTable, user("bob"), func(m *pb.Member) { m.Number = 1 })
 		}, "share member number 1"},
-		{"a member without a name", func(r verifyFixture) { r.drop(numberTable, entity.Key{}.U32(2)) }, "member 2 is missing or wrong in the member number index"},
+		{
+			"a member without a name",
+			func(r verifyFixture) { r.drop(numberTable, entity.Key{}.U32(2)) },
+			"member 2 is missing or wrong in the member number index",
+		},
 		{"a name without a member", func(r verifyFixture) {
 			r.put(r.team, numberTable, entity.Key{}.U32(9), &pb.MemberNumber{UserId: "nobody"})
 		}, "member number 9 has no member row"},

@@ -56,7 +56,8 @@ func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 			}
 			var shown []string
 			for seq := range uint64(10) {
-				if got := s.CallInternal(ann, "Webhooks.ShowAccount", &pb.ShowAccountWebhookRequest{Seq: seq}).Reply.(*pb.ShowWebhookResponse); got.Event != nil {
+				if got := s.CallInternal(ann, "Webhooks.ShowAccount",
+					&pb.ShowAccountWebhookRequest{Seq: seq}).Reply.(*pb.ShowWebhookResponse); got.Event != nil {
 					shown = append(shown, got.Type+" "+got.UserId)
 				}
 			}
@@ -106,7 +107,8 @@ func TestWebhooks_OmitQuoteWithNarrowerAudience(t *testing.T) {
 	tribe := p.createJoinedTribe()
 	group := p.group
 	for in, readers := range map[uint64]string{tribe: "readers {kind: PUBLIC}", group: ""} {
-		reply := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "yes"}} reply {seq: %d} %s`, in, p.say("ann", in, "tulips"), readers).(*pb.SendResponse).Seq
+		reply := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "yes"}} reply {seq: %d} %s`, in,
+			p.say("ann", in, "tulips"), readers).(*pb.SendResponse).Seq
 		if body := string(p.webhookPayload(in, reply).Event.Body); strings.Contains(body, "tulips") != (in == group) || !strings.Contains(body, "yes") {
 			t.Errorf("a reply with %q is delivered as %q", readers, body)
 		}
