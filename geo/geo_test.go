@@ -53,7 +53,10 @@ func TestMap_MatchesVectors(t *testing.T) {
 }
 
 func TestArea_AcceptsOnlyFourResolutions(t *testing.T) {
-	for _, text := range []string{"", "0", "Paris", "-881fb4675bfffff", "881fb4675bffff0", "881fb4675bfffff0", "1881fb4675bfffff", At(louvre, 4).String(), At(louvre, 9).String()} {
+	for _, text := range []string{
+		"", "0", "Paris", "-881fb4675bfffff", "881fb4675bffff0", "881fb4675bfffff0", "1881fb4675bfffff",
+		At(louvre, 4).String(), At(louvre, 9).String(),
+	} {
 		if a, ok := Parse(text); ok || a != 0 {
 			t.Errorf("%q is the area %v", text, a)
 		}

@@ -98,7 +98,8 @@ func (s *Stays) placeOf(f Fix) int {
 	for i, k := range s.known {
 		d := DistanceMetres(k.Point, f.Point)
 		switch score := d / float64(k.fixes+1); {
-		case d > samePlaceRadius(k.Accuracy, f.Accuracy), samePlaceRadius(k.Accuracy, 0) > 2*samePlaceRadius(f.Accuracy, 0): // Too far away, or f is much more precise.
+		// Too far away, or f is much more precise.
+		case d > samePlaceRadius(k.Accuracy, f.Accuracy), samePlaceRadius(k.Accuracy, 0) > 2*samePlaceRadius(f.Accuracy, 0):
 		case score <= least, samePlaceRadius(f.Accuracy, 0) > samePlace && s.stillAt(i, f):
 			found = i
 			least = score

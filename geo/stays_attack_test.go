@@ -37,7 +37,8 @@ func TestStays_HidesHomeForSixtyNights(t *testing.T) {
 			slices.Sort(found)
 			small, _ := slices.BinarySearch(found, .1)
 			worst := found[len(found)/100]
-			fmt.Printf("| %s | %s | %d | %.1f %% | %.3f km² | %.2f km² |\n", c.fixes, rule, len(found), 100*float64(small)/float64(len(found)), worst, found[len(found)/2])
+			fmt.Printf("| %s | %s | %d | %.1f %% | %.3f km² | %.2f km² |\n",
+				c.fixes, rule, len(found), 100*float64(small)/float64(len(found)), worst, found[len(found)/2])
 			if red := worst < .5; red != isMutant {
 				t.Errorf("%s, with fixes that are %s: the worst 1 %% of the homes are found within %.3f km²", rule, c.fixes, worst)
 			}
@@ -130,7 +131,8 @@ func newAttacker(r *rand.Rand, centre Point) (w attacker) {
 // of each cell says something. The watcher also counts all times, and gets that area if the home is in it.
 func (w attacker) finds(home Point, news map[Area]int) float64 {
 	once := w.narrows(news, 1)
-	if all := w.narrows(news, math.MaxInt); len(all) < len(once) && slices.ContainsFunc(all, func(i int) bool { return DistanceMetres(w[i].Point, home) <= gridMetres }) {
+	if all := w.narrows(news, math.MaxInt); len(all) < len(once) &&
+		slices.ContainsFunc(all, func(i int) bool { return DistanceMetres(w[i].Point, home) <= gridMetres }) {
 		once = all
 	}
 	return float64(len(once)) * gridMetres * gridMetres / 1e6

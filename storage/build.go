@@ -18,7 +18,12 @@ const buildMemTableBytes, buildOpenFiles = 4 * groupBytes, 100
 //
 // As in any store, a failed write is a fault. To keep the disk from filling up, requireSpace is called before
 // each write, and must return an error unless that many bytes are free.
-func (d *DB) BuildCheckpoint(ctx context.Context, dir, scratch string, requireSpace func(bytes int64) error, fill func(put func(kv.Write) error) error) (err error) {
+func (d *DB) BuildCheckpoint(
+	ctx context.Context,
+	dir, scratch string,
+	requireSpace func(bytes int64) error,
+	fill func(put func(kv.Write) error) error,
+) (err error) {
 	defer func() { err = errors.Join(err, d.cfg.disk().RemoveAll(scratch)) }()
 	built, err := Open(Config{
 		FS: d.cfg.FS, Dir: scratch, Keys: d.cfg.Keys, CacheBytes: groupBytes, MemTableBytes: buildMemTableBytes, MaxOpenFiles: buildOpenFiles,

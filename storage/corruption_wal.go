@@ -127,7 +127,8 @@ const (
 // Pebble's reader, which spends seconds searching a corrupted chunk for a flipped bit.
 func endOfRecords(f vfs.File, log uint32) (end int64, header int, err error) {
 	header = logHeader + chunkOffBytes
-	block, open := make([]byte, recordBlock), false // open is true inside a multi-chunk record
+	block := make([]byte, recordBlock)
+	open := false // open is true inside a multi-chunk record
 	for start := int64(0); ; start += recordBlock {
 		n, err := f.ReadAt(block, start)
 		if err != nil && !errors.Is(err, io.EOF) {

@@ -273,7 +273,8 @@ func TestOpen_RetriesInterruptedCreation(t *testing.T) {
 			t.Fatalf("%d crash points while a store is made, want more", made)
 		}
 		for i, clone := range clones {
-			cfg.FS, cfg.Random = clone, rand.NewChaCha8([32]byte{1})
+			cfg.FS = clone
+			cfg.Random = rand.NewChaCha8([32]byte{1})
 			d, err := Open(cfg)
 			if err != nil {
 				t.Fatalf("round %d, crash point %d of %d: %v", round, i, made, err)

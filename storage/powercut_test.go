@@ -62,7 +62,9 @@ func TestOpen_SucceedsAfterEveryPowerCut(t *testing.T) {
 			o := &outage{disk: disk, rng: rand.New(rand.NewPCG(seed, rng.Uint64())), left: 1 + rng.IntN([]int{10, 40, 200}[rng.IntN(3)])}
 			o.acked.Store(groups)
 			cfg := small(errorfs.Wrap(disk, o))
-			cfg.Keys, cfg.Logger, cfg.MemTableBytes = keys, slog.New(slog.DiscardHandler), 64<<10
+			cfg.Keys = keys
+			cfg.Logger = slog.New(slog.DiscardHandler)
+			cfg.MemTableBytes = 64 << 10
 			d, err := Open(cfg)
 			if err != nil {
 				t.Fatalf("seed %d, life %d: %v", seed, life, err)

@@ -43,7 +43,8 @@ func withCanary(t *testing.T, fs *vfs.MemFS) (files []string) {
 		t.Fatal(err)
 	}
 	for _, name := range names {
-		if _, err := still.Stat("db/" + name); err == nil && !strings.HasPrefix(name, identityFile) && bytes.Contains(read(t, decrypted(still), "db/"+name), []byte(canary)) {
+		if _, err := still.Stat("db/" + name); err == nil && !strings.HasPrefix(name, identityFile) &&
+			bytes.Contains(read(t, decrypted(still), "db/"+name), []byte(canary)) {
 			files = append(files, name)
 		}
 	}
@@ -252,7 +253,8 @@ func TestPurge_NearlyFullDisk(t *testing.T) {
 			t.Parallel()
 			disk := &smallDisk{FS: vfs.NewMem(), room: 64 << 20, taken: map[string]int64{}}
 			cfg := small(disk)
-			cfg.MinFreeBytes, cfg.Logger = 1<<30, slog.New(slog.DiscardHandler)
+			cfg.MinFreeBytes = 1 << 30
+			cfg.Logger = slog.New(slog.DiscardHandler)
 			cfg.Fatal = func(err error) { t.Errorf("the process ends: %v", err) }
 			cfg.tune = func(o *pebble.Options) {
 				for i := range o.TargetFileSizes {

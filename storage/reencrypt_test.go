@@ -16,7 +16,8 @@ import (
 
 func withKeys(fs vfs.FS, keys *keyring.Keyring) Config {
 	cfg := small(fs)
-	cfg.Keys, cfg.Logger = keys, slog.New(slog.DiscardHandler)
+	cfg.Keys = keys
+	cfg.Logger = slog.New(slog.DiscardHandler)
 	return cfg
 }
 

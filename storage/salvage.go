@@ -28,7 +28,13 @@ const groupBytes = 4 << 20
 //
 // If older is true, Salvage fills each gap from the intact SSTables, which may contain outdated versions
 // of the rows.
-func Salvage(from, to Location, older bool, lost func(Gap), bad func(file string, err error), progress func(SalvageProgress)) (done SalvageProgress, err error) {
+func Salvage(
+	from, to Location,
+	older bool,
+	lost func(Gap),
+	bad func(file string, err error),
+	progress func(SalvageProgress),
+) (done SalvageProgress, err error) {
 	cfg := Config{Dir: from.Dir, Keys: from.Keys, Salvage: bad, Logger: slog.New(slog.DiscardHandler)}
 	source, err := Open(cfg)
 	if err != nil {
@@ -54,7 +60,8 @@ func Salvage(from, to Location, older bool, lost func(Gap), bad func(file string
 		if err = errors.Join(err, view.Close(), source.Close()); err != nil || !older {
 			return err
 		}
-		cfg.Salvage, cfg.without = func(string, error) {}, source.Damaged() // Corrupted WAL files were already reported.
+		cfg.Salvage = func(string, error) {}
+		cfg.without = source.Damaged() // Corrupted WAL files were already reported.
 		return made.fillGaps(cfg, gaps, &done, progress)
 	})
 	return done, err

@@ -79,7 +79,14 @@ func TestSalvage_SavesReadableRows(t *testing.T) {
 	var lost []Gap
 	var bad []string
 	to := filepath.Join(t.TempDir(), "saved")
-	done, err := Salvage(encryptedAt(dir), encryptedAt(to), false, func(l Gap) { lost = append(lost, l) }, func(file string, _ error) { bad = append(bad, file) }, nil)
+	done, err := Salvage(
+		encryptedAt(dir),
+		encryptedAt(to),
+		false,
+		func(l Gap) { lost = append(lost, l) },
+		func(file string, _ error) { bad = append(bad, file) },
+		nil,
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +197,13 @@ func TestIncarnation_ChangesWhenCopyReplacesOriginal(t *testing.T) {
 	mustClose(t, mustOpen(t, onDisk(dir)))
 	known := map[uint64]bool{}
 	for round := range 20 {
-		for _, do := range [][]string{{"cp", "-a", dir, dir + ".older"}, nil, {"rm", "-r", dir}, {"cp", "-a", dir + ".older", dir}, {"rm", "-r", dir + ".older"}} {
+		for _, do := range [][]string{
+			{"cp", "-a", dir, dir + ".older"},
+			nil,
+			{"rm", "-r", dir},
+			{"cp", "-a", dir + ".older", dir},
+			{"rm", "-r", dir + ".older"},
+		} {
 			if do == nil {
 				d := mustOpen(t, onDisk(dir))
 				known[d.Incarnation()] = true

@@ -101,7 +101,8 @@ func received(t *testing.T, stream []byte) (rows string, incarnation uint64, err
 	}
 	cfg := onDisk(dir)
 	cfg.Keys = keys
-	cfg.Logger, cfg.Fatal = slog.New(slog.DiscardHandler), func(error) {} // Reading returns it, too.
+	cfg.Logger = slog.New(slog.DiscardHandler)
+	cfg.Fatal = func(error) {} // Reading returns it, too.
 	d, err := Open(cfg)
 	if err != nil {
 		return "", 0, err

@@ -115,7 +115,8 @@ func Open(cfg Config) (*DB, error) {
 
 // serve creates the first view and starts the background workers, which run until Close.
 func (d *DB) serve() error {
-	d.group.batch, d.group.mark = d.db.NewBatch(), d.files.id.mark()
+	d.group.batch = d.db.NewBatch()
+	d.group.mark = d.files.id.mark()
 	d.epoch.Store(&viewEpoch{})
 	d.view = newView(d)
 	d.serving.Store(true)

@@ -106,7 +106,9 @@ func (e *entry) decodeOutcomes(outcomes []*pb.PeerOutcome, registry *entity.Regi
 	for i, out := range outcomes {
 		n := &e.results.Calls[i]
 		if out.Router == router {
-			n.ID, n.TellsPending, n.Result = host.CallID{Router: out.Router, Number: out.Number}, out.Awaited, decodeResult(out)
+			n.ID = host.CallID{Router: out.Router, Number: out.Number}
+			n.TellsPending = out.Awaited
+			n.Result = decodeResult(out)
 		}
 		for j, text := range out.Events {
 			event, err := registry.UnmarshalEvent(text)

@@ -41,7 +41,13 @@ func entryOfMessages(t testing.TB, registry *entity.Registry, first, count uint6
 	e := &entry{results: host.CommitResults{Revision: first, Written: []uint64{9}}}
 	audience := &entity.Audience{Users: make([]uint64, 20)}
 	for seq := first; seq < first+count; seq++ {
-		text, _ := (&pb.PeerEvent{Of: &pb.PeerRef{Tenant: 1, Kind: pb.Kind_CONVERSATION, Id: 9}, Type: messageSent, Seq: seq, Body: body}).MarshalVT() // It cannot fail.
+		// It cannot fail.
+		text, _ := (&pb.PeerEvent{
+			Of:   &pb.PeerRef{Tenant: 1, Kind: pb.Kind_CONVERSATION, Id: 9},
+			Type: messageSent,
+			Seq:  seq,
+			Body: body,
+		}).MarshalVT()
 		event, err := registry.UnmarshalEvent(text)
 		if err != nil || event.Body == nil {
 			t.Fatalf("the event is %+v (%v), want a message", event, err)
@@ -83,7 +89,13 @@ func FuzzEntry(f *testing.F) {
 	f.Add(encoded(f, entryOfMessages(f, registry, 1, 3)))
 	f.Add(encoded(f, &entry{writes: everyKindOfWrite, compare: []uint32{1}}))
 	f.Add(encoded(f, &entry{membership: &membership{Cluster: 1, Members: []member{{ID: 1, Name: "a", Voter: true}}}}))
-	f.Add(encoded(f, &entry{results: host.CommitResults{Calls: []host.CallResult{{ID: host.CallID{Router: ownRouter}, Result: entity.Result{Err: entity.ErrServerOverloaded}}}}}))
+	f.Add(encoded(f, &entry{
+		results: host.CommitResults{
+			Calls: []host.CallResult{
+				{ID: host.CallID{Router: ownRouter}, Result: entity.Result{Err: entity.ErrServerOverloaded}},
+			},
+		},
+	}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		first, err := decodeEntry(data, registry, ownRouter)
 		if err != nil {

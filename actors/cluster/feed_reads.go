@@ -53,7 +53,8 @@ func gatewayUser(t entity.Tenant, user, device string) (entity.Caller, bool) {
 // read starts a gateway's read. Its result is sent whenever it is ready, independently of other reads.
 func (s *subscription) read(r *clusterpb.Read) {
 	respond := func(result *clusterpb.ReadResult) {
-		result.Id, result.Index = r.Id, s.machine.applying.Load()
+		result.Id = r.Id
+		result.Index = s.machine.applying.Load()
 		if !s.ended.Load() && s.Ownership().Set == s.gateway.set { // Otherwise the gateway sends the read again.
 			s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_ReadResult{ReadResult: result}})
 		}
@@ -116,7 +117,11 @@ func (s *subscription) readForNode(r *clusterpb.Read, respond func(*clusterpb.Re
 		return
 	}
 	asks := r.GetAsks()
-	s.AnswerBatch(host.AskBatch{Shards: shardsFromProto(asks.Shards), Tenant: entity.Tenant(asks.Tenant), Request: asks.Asks}, func(reply []byte, r entity.Result) {
+	s.AnswerBatch(host.AskBatch{
+		Shards:  shardsFromProto(asks.Shards),
+		Tenant:  entity.Tenant(asks.Tenant),
+		Request: asks.Asks,
+	}, func(reply []byte, r entity.Result) {
 		out := &pb.PeerOutcome{Reply: reply}
 		_ = encodeResult(out, r) // Only encoding r.Reply could fail, and it is nil.
 		respond(&clusterpb.ReadResult{Query: out})

@@ -61,7 +61,9 @@ func (s *subscription) goLive() error {
 		return errWrongSet
 	}
 	s.mu.Lock()
-	s.index, s.revision, s.sets = s.router.seen.Load(), ownSet{s.group}.published(), s.publishedMembership.setsOnly()
+	s.index = s.router.seen.Load()
+	s.revision = ownSet{s.group}.published()
+	s.sets = s.publishedMembership.setsOnly()
 	s.sendCommit()
 	s.mu.Unlock()
 	s.feeds.add(s)

@@ -136,7 +136,9 @@ func (p *peer) whileAlive(ctx context.Context, cancel func()) (stop func()) {
 // Open implements objects.Store.
 func (f *Files) Open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
 	body, err := f.Store.Open(ctx, name, offset, length)
-	if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) || !f.node.Clustered() || strings.HasPrefix(name, "0/") { // Names under "0/" do not belong to a tenant.
+	// Names under "0/" do not belong to a tenant.
+	if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) || !f.node.Clustered() ||
+		strings.HasPrefix(name, "0/") {
 		return body, err
 	}
 	if body, err = f.fromOthers(ctx, &clusterpb.GetObjectRequest{Name: name, Offset: offset, Length: length}); err == nil {

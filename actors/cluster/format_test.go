@@ -32,7 +32,11 @@ func TestTransport_SendsNothingToWrongNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		node := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Errorf("%s: the node got a request", name) }))
-		node.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, NextProtos: []string{}} // Older nodes use no ALPN.
+		// Older nodes use no ALPN.
+		node.TLS = &tls.Config{
+			Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}},
+			NextProtos:   []string{},
+		}
 		node.Config.ErrorLog = log.New(io.Discard, "", 0)
 		node.StartTLS()
 		client := &transport{pin: test.pin}

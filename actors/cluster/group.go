@@ -106,7 +106,8 @@ func (n *Node) ownIdentity() (*identity, error) {
 	case r == nil: // Bootstrap was interrupted before any node was invited.
 		return nil, os.RemoveAll(n.Folders.own(""))
 	case r.Contract > entity.Contract:
-		return nil, fmt.Errorf("the cluster was upgraded to contract %d, but this version of kith supports only %d; upgrade this node", r.Contract, entity.Contract)
+		return nil, fmt.Errorf("the cluster was upgraded to contract %d, but this version of kith supports only %d; upgrade this node",
+			r.Contract, entity.Contract)
 	case r.Region != "" && n.Settings.Region != "" && r.Region != n.Settings.Region: // A rolling restart can set or remove the region.
 		return nil, errNodeRegionMismatch.With(n.Settings.Region, r.Region)
 	}
@@ -152,7 +153,8 @@ func (n *Node) startGroup(c *identity, found func(addr string) error) (g *group,
 		return nil, errors.Join(err, listener.Close(), g.logStore.Close())
 	}
 	g.listener = newPeerListener(listener, g.roleOf)
-	g.server, g.sets = g.newServer(), g.newSetRouter()
+	g.server = g.newServer()
+	g.sets = g.newSetRouter()
 	g.updateHeartbeat()
 	n.group.Store(g)
 	n.DB.CountFsyncsOf(g.logStore)
@@ -171,7 +173,9 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	if g.transport, err = newTransport(g.identity.Key); err != nil {
 		return err
 	}
-	g.transport.cluster, g.transport.id, g.transport.addr = g.identity.Cluster, g.identity.ID, cmp.Or(g.Settings.Advertise, g.identity.Listen)
+	g.transport.cluster = g.identity.Cluster
+	g.transport.id = g.identity.ID
+	g.transport.addr = cmp.Or(g.Settings.Advertise, g.identity.Listen)
 	if err = errors.Join(g.Folders.writeIdentity(g.identity), os.RemoveAll(g.Folders.own("copies"))); err == nil && found != nil {
 		err = found(g.transport.addr)
 	}
@@ -179,8 +183,12 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	if err = errors.Join(err, readErr); err != nil {
 		return err
 	}
-	g.router.id, g.commitWait = newID(), newCommitWait()
-	g.machine.db, g.machine.id, g.machine.router, g.machine.applied = g.DB, g.identity.ID, g.router.id, g.applied
+	g.router.id = newID()
+	g.commitWait = newCommitWait()
+	g.machine.db = g.DB
+	g.machine.id = g.identity.ID
+	g.machine.router = g.router.id
+	g.machine.applied = g.applied
 	g.machine.signOuts.signedOut = g.Sessions.SignedOutDevices
 	g.machine.membership.Store(r)
 	if r.Sets != nil { // Sessions outlast an outage of this set, so their feeds must be able to resume.

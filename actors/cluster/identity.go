@@ -110,7 +110,14 @@ func (f Folders) openLog(c *identity, log *slog.Logger) (*storage.DB, *raft.Log,
 		}
 	}
 	db, err := storage.Open(storage.Config{
-		Dir: dir, Keys: f.Keys, MustExist: c.Log != 0, ShortLived: true, CacheBytes: logCacheBytes, MemTableBytes: logMemTableBytes, MaxOpenFiles: logFiles, Logger: log,
+		Dir:           dir,
+		Keys:          f.Keys,
+		MustExist:     c.Log != 0,
+		ShortLived:    true,
+		CacheBytes:    logCacheBytes,
+		MemTableBytes: logMemTableBytes,
+		MaxOpenFiles:  logFiles,
+		Logger:        log,
 	})
 	if errors.Is(err, storage.ErrMissing) || errors.Is(err, storage.ErrDamaged) {
 		err = unusableFolder(fmt.Sprintf("the Raft log in %s is missing or corrupted", dir))

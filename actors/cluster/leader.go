@@ -96,7 +96,8 @@ func (g *group) runEntities(t *term) (err error) {
 		defer g.tellReceiver.Store(nil)
 		g.OnLead(ctx, runner)
 	}
-	r.runner, t.runner = runner, runner
+	r.runner = runner
+	t.runner = runner
 	g.host.Store(runner)
 	g.term.Store(t)
 	g.attach(ctx, g.member.Status().Applied.Index, r)

@@ -90,7 +90,9 @@ func New(cfg Config, registry *entity.Registry, log *slog.Logger) *Node {
 // Open starts serving queries. A single server also accepts commands immediately, while a cluster member
 // waits for Begin.
 func (n *Node) Open(cfg host.Config) (err error) {
-	cfg.Storage, cfg.Full, cfg.OthersIndexed = n.DB, n.full, func() (uint64, bool) {
+	cfg.Storage = n.DB
+	cfg.Full = n.full
+	cfg.OthersIndexed = func() (uint64, bool) {
 		if g := n.group.Load(); g != nil {
 			return g.othersIndexed(), true
 		}
@@ -99,7 +101,8 @@ func (n *Node) Open(cfg host.Config) (err error) {
 	if cfg.Clock == nil {
 		cfg.Clock = host.SystemClock()
 	}
-	n.clock, cfg.OtherSets = cfg.Clock, otherSets{n}
+	n.clock = cfg.Clock
+	cfg.OtherSets = otherSets{n}
 	c, err := n.ownIdentity()
 	if err != nil {
 		return err

@@ -148,7 +148,9 @@ func (g *group) updateHeartbeat() {
 		if !has {
 			p.Indexed = math.MaxUint64
 		}
-		p.Time, p.Ready, p.NodeInfo = g.Now().UTC(), g.Ready() == nil, g.Describe()
+		p.Time = g.Now().UTC()
+		p.Ready = g.Ready() == nil
+		p.NodeInfo = g.Describe()
 		p.HasFiles = p.HasFiles && g.sinceLeaderContact() < livenessTimeout // After a process pause, OnReconnect has not run yet.
 	}
 	if t := g.term.Load(); t != nil && t.shards == p.Shards && t.shards != entity.AllShards {

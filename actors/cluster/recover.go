@@ -126,7 +126,8 @@ func requireNoMajority(ctx context.Context, c *identity, r *membership, own raft
 		cancel()
 		switch {
 		case isRemote(err):
-			return fmt.Errorf("%s is running in a cluster that no longer includes this node (%w). Do not recover a second time: move this data directory aside and rejoin", m.Name, err)
+			return fmt.Errorf("%s is running in a cluster that no longer includes this node (%w). Do not recover a second time: move this data directory aside and rejoin",
+				m.Name, err)
 		case err != nil:
 		case s.Leader != 0:
 			return fmt.Errorf("the cluster is working: %s has a leader. Start this node with kith serve, or move its data directory aside and rejoin", m.Name)

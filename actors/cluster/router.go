@@ -144,7 +144,9 @@ func (r *router) refuse(closed bool) {
 	var failed []pendingCall
 	r.closed = closed
 	if closed {
-		failed, r.open, r.first = r.open, nil, r.first+uint64(len(r.open))
+		failed = r.open
+		r.first += uint64(len(r.open))
+		r.open = nil
 	}
 	r.mu.Unlock()
 	for _, o := range failed {

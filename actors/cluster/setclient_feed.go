@@ -33,7 +33,9 @@ type clientFeed struct {
 func (c *setClient) checkFeed() (works bool) {
 	c.publishMu.Lock()
 	defer c.publishMu.Unlock()
-	f, index, others := &c.feed, c.publisher.index, slices.DeleteFunc(c.allLinks(), func(l *nodeLink) bool { return l == c.feed.link })
+	f := &c.feed
+	index := c.publisher.index
+	others := slices.DeleteFunc(c.allLinks(), func(l *nodeLink) bool { return l == c.feed.link })
 	behind := slices.ContainsFunc(others, func(l *nodeLink) bool {
 		h := l.heartbeat.Load()
 		return h != nil && h.Applied > index

@@ -157,11 +157,22 @@ func (c *setClient) initialPositions(viewer entity.Caller, _ func() bool, heard 
 	c.readInitialPositions(viewer, &clusterpb.ReadInitialPositions{TellsPending: pending != nil && *pending == viewer.Ref()}, heard, done)
 }
 
-func (c *setClient) subscribedPositions(viewer entity.Caller, _ func() bool, all []entity.Subscription, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+func (c *setClient) subscribedPositions(
+	viewer entity.Caller,
+	_ func() bool,
+	all []entity.Subscription,
+	heard map[entity.Ref]uint64,
+	done func(entity.InitialPositions),
+) {
 	c.readInitialPositions(viewer, &clusterpb.ReadInitialPositions{Continued: true, Subscriptions: subscriptionsToProto(all)}, heard, done)
 }
 
-func (c *setClient) readInitialPositions(viewer entity.Caller, req *clusterpb.ReadInitialPositions, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+func (c *setClient) readInitialPositions(
+	viewer entity.Caller,
+	req *clusterpb.ReadInitialPositions,
+	heard map[entity.Ref]uint64,
+	done func(entity.InitialPositions),
+) {
 	for ref, seq := range heard {
 		req.Logs = append(req.Logs, ref.Proto())
 		req.Seqs = append(req.Seqs, seq)

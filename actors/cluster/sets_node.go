@@ -98,7 +98,13 @@ func (o ownSet) initialPositions(viewer entity.Caller, gone func() bool, heard m
 	o.Reader.InitialPositions(viewer, gone, heard, done)
 }
 
-func (o ownSet) subscribedPositions(viewer entity.Caller, gone func() bool, all []entity.Subscription, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+func (o ownSet) subscribedPositions(
+	viewer entity.Caller,
+	gone func() bool,
+	all []entity.Subscription,
+	heard map[entity.Ref]uint64,
+	done func(entity.InitialPositions),
+) {
 	o.whenCurrent(func() { o.SubscribedPositions(viewer, gone, all, heard, done) }, func(err *entity.Error) {
 		done(entity.InitialPositions{Positions: failedPositions(err, viewer.Ref())})
 	})

@@ -97,7 +97,8 @@ func (l *tellLink) leader() (leader *nodeLink) {
 // runStream runs one stream until it fails or the receiving set has another leader. The setClient logs
 // connection failures, so errors are ignored here.
 func (l *tellLink) runStream(ctx context.Context, end context.CancelCauseFunc) {
-	t, leader := l.term, l.leader()
+	t := l.term
+	leader := l.leader()
 	if leader == nil {
 		return
 	}

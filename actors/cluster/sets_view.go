@@ -100,7 +100,13 @@ func (v *clusterView) readAhead(shards entity.ShardRange, key []byte) (rowPage, 
 type rowVisitor = func(key, val []byte) bool
 
 // scanBySet divides a scan into one for each replica set, and one for the node rows.
-func scanBySet(sets entity.ShardMap, lower, upper []byte, reverse bool, yield rowVisitor, scan func(shards entity.ShardRange, from, to []byte, visit rowVisitor) error) (err error) {
+func scanBySet(
+	sets entity.ShardMap,
+	lower, upper []byte,
+	reverse bool,
+	yield rowVisitor,
+	scan func(shards entity.ShardRange, from, to []byte, visit rowVisitor) error,
+) (err error) {
 	ranges := append(sets.Ranges(), entity.ShardRange{First: nodeShard})
 	more := true
 	if reverse {

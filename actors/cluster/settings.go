@@ -96,7 +96,8 @@ func checkAddresses(listen, advertise string) error {
 	}
 	host, _, err := net.SplitHostPort(cmp.Or(advertise, listen))
 	if err != nil || host == "" || net.ParseIP(host).IsUnspecified() {
-		return fmt.Errorf("other nodes cannot reach %q; set cluster.listen to a specific address of this machine, or set cluster.advertise", cmp.Or(advertise, listen))
+		return fmt.Errorf("other nodes cannot reach %q; set cluster.listen to a specific address of this machine, or set cluster.advertise",
+			cmp.Or(advertise, listen))
 	}
 	return nil
 }

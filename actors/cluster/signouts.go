@@ -112,7 +112,8 @@ func (g *callGate) release(open bool, submit func(*entity.Call, func(entity.Resu
 	for {
 		g.mu.Lock()
 		held := g.held
-		g.held, g.closed = nil, !open || len(held) > 0
+		g.held = nil
+		g.closed = !open || len(held) > 0
 		g.mu.Unlock()
 		if len(held) == 0 {
 			return

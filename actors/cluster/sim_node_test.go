@@ -42,9 +42,15 @@ func (s *simulation) Start(at *rafttest.Node) (_ raft.StateMachine, err error) {
 	}
 	_, applied, err := readMembership(at.DB, s.incarnation)
 	n.router.id = at.Rand.Uint64() | 1
-	n.machine.db, n.machine.router, n.machine.replica, n.machine.applied = at.DB, n.router.id, n.host.Replica, n.applied
+	n.machine.db = at.DB
+	n.machine.router = n.router.id
+	n.machine.replica = n.host.Replica
+	n.machine.applied = n.applied
 	n.publisher = publisher{deliver: func(_ uint64, e *entry) { n.host.Replica.Publish(&e.results) }, router: &n.router, index: applied.Index}
-	n.carrier, at.Changed, at.Ended, s.nodes[at.ID] = at.Go(n.publish), n.runRoles, n.host.End, n
+	n.carrier = at.Go(n.publish)
+	at.Changed = n.runRoles
+	at.Ended = n.host.End
+	s.nodes[at.ID] = n
 	n.checkLeaderContact(at.Now())
 	return n, err
 }
@@ -202,7 +208,8 @@ func (t *simTerm) propose(e *entry) (err error) {
 // SubmitWithID checks a call that was decoded, and orders the original, by which the oracle knows it.
 func (t *simTerm) SubmitWithID(call *entity.Call, callID host.CallID) {
 	if sent := t.arriving; sent != nil {
-		if call.Method != sent.Method || call.To != sent.To || call.Caller != sent.Caller || call.RequestID != sent.RequestID || !proto.Equal(call.Req, sent.Req) {
+		if call.Method != sent.Method || call.To != sent.To || call.Caller != sent.Caller ||
+			call.RequestID != sent.RequestID || !proto.Equal(call.Req, sent.Req) {
 			t.n.Fail("the call %+v has arrived as %+v", sent, call)
 		}
 		call = sent
@@ -309,7 +316,8 @@ func (s *simStream) deliver(after time.Duration) {
 			s.to.arriving = s.waiting[0].call
 			n.Check(err)
 			s.to.proposer.submit(s.in, n.router.id, encoded)
-			s.to.arriving, s.waiting = nil, s.waiting[1:]
+			s.to.arriving = nil
+			s.waiting = s.waiting[1:]
 			if len(s.waiting) > 0 {
 				s.deliver(n.SchedulingDelay())
 			}

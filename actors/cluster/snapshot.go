@@ -26,7 +26,8 @@ func (s service) Snapshot(req *clusterpb.SnapshotRequest, stream clusterpb.Clust
 	switch r, from := g.machine.membership.Load(), numberField(stream.Context(), fromField); {
 	case r.Sets != nil && (r.byID(from) == nil || r.isLeaving(from)):
 		return errWrongSet
-	case state.Leader != g.identity.ID && g.alive(state.Leader): // The leader must retain its log for the receiver, so followers serve snapshots only if there is no leader.
+	// The leader must retain its log for the receiver, so followers serve snapshots only if there is no leader.
+	case state.Leader != g.identity.ID && g.alive(state.Leader):
 		return errNoLeader
 	case state.Applied.Index < req.MinIndex || len(g.DB.Damaged()) > 0:
 		return errSnapshotUnavailable

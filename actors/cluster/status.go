@@ -55,14 +55,24 @@ func (n *Node) Status() Status { return n.status(false) }
 func (n *Node) StatusNow() Status { return n.status(true) }
 
 func (n *Node) status(asks bool) Status {
-	s := Status{Node: n.Settings.name(), Nodes: []NodeStatus{}, Sets: []SetStatus{}, Gateways: []GatewayStatus{}, GatewayInvitations: []GatewayInvitation{}, Warnings: []string{}}
+	s := Status{
+		Node:               n.Settings.name(),
+		Nodes:              []NodeStatus{},
+		Sets:               []SetStatus{},
+		Gateways:           []GatewayStatus{},
+		GatewayInvitations: []GatewayInvitation{},
+		Warnings:           []string{},
+	}
 	g := n.group.Load()
 	if g == nil {
 		s.Verdict = "This is a single server. If its machine fails, the service is unavailable."
 		return s
 	}
 	sets, own := g.setStatuses(asks)
-	s.Sets, s.Nodes, s.Leader, s.Term = sets, sets[own].Nodes, sets[own].Leader, g.member.Status().Term
+	s.Sets = sets
+	s.Nodes = sets[own].Nodes
+	s.Leader = sets[own].Leader
+	s.Term = g.member.Status().Term
 	s.addVerdict(own, asks)
 	s.Warnings = s.warnings(g.heartbeat.Load())
 	g.addGatewayStatus(&s)
@@ -238,7 +248,12 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 
 func (s SetStatus) collect(to chan<- prometheus.Metric) {
 	put := func(name, help string, value float64) {
-		to <- prometheus.MustNewConstMetric(prometheus.NewDesc("kith_cluster_set_"+name, help, []string{"set"}, nil), prometheus.GaugeValue, value, fmt.Sprint(s.ID))
+		to <- prometheus.MustNewConstMetric(
+			prometheus.NewDesc("kith_cluster_set_"+name, help, []string{"set"}, nil),
+			prometheus.GaugeValue,
+			value,
+			fmt.Sprint(s.ID),
+		)
 	}
 	one := map[bool]float64{true: 1}
 	put("has_leader", "1 if this node knows the leader of a replica set.", one[s.Leader != ""])

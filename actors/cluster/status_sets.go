@@ -155,7 +155,8 @@ func (n *Node) reportSetStatus(struct{}) (SetStatus, error) {
 
 // summarize sets the fields that follow from the set's shards and nodes.
 func (s *SetStatus) summarize(shards entity.ShardRange) {
-	s.ID, s.Shards = shards.First, shards.String()
+	s.ID = shards.First
+	s.Shards = shards.String()
 	i := slices.IndexFunc(s.Nodes, func(n NodeStatus) bool { return n.Role == "leader" })
 	if i < 0 {
 		return

@@ -127,7 +127,8 @@ func (pc *peerConn) authenticate(pin keyPin) (role, error) {
 	case !p.drop(pc):
 		return role, net.ErrClosed
 	}
-	pc.role, p.conns[role] = role, append(p.conns[role], pc)
+	pc.role = role
+	p.conns[role] = append(p.conns[role], pc)
 	pc.expiry.Stop()
 	pc.authenticated.Store(true)
 	return role, nil

@@ -31,7 +31,8 @@ func (r *Reader) AlbumFilter(seq uint64) AlbumFilter {
 	case member && row.GetKind() > pb.Readers_MEMBERS: // The album is unmoderated, so minors see only items from friends.
 		b.kind = pb.Readers_CHOSEN
 	case member:
-		b.kind, b.Moderates = pb.Readers_MEMBERS, Can(r.v, r.member, pb.Right_DELETE_MESSAGES)
+		b.kind = pb.Readers_MEMBERS
+		b.Moderates = Can(r.v, r.member, pb.Right_DELETE_MESSAGES)
 	case row.GetKind() == pb.Readers_PUBLIC && r.CanVisit(): // The only other reader is a creator who has left.
 		b.kind = pb.Readers_PUBLIC
 	}

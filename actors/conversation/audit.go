@@ -121,7 +121,8 @@ func audit(tx *entity.Tx, row *pb.AdminLogRow) {
 	if info := Of(tx); !IsManaged(info) || info.DissolvedAt != 0 {
 		return
 	}
-	row.Act.At, row.Next = tx.Now().UnixMilli(), tx.Head().Seq+1
+	row.Act.At = tx.Now().UnixMilli()
+	row.Next = tx.Head().Seq + 1
 	if !tx.IsTell() {
 		row.By = lookupMember(tx, tx.Caller()).GetNumber()
 	}

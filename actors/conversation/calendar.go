@@ -32,7 +32,8 @@ type calendarBytes struct {
 
 // Path returns the calendar's URL path.
 func (a CalendarAddress) Path() string {
-	packed, _ := binary.Append(nil, binary.BigEndian, calendarBytes{uint32(a.Owner.Tenant), a.Owner.ID, a.Tribe, a.Secret}) // Cannot fail for a fixed-size struct.
+	// Cannot fail for a fixed-size struct.
+	packed, _ := binary.Append(nil, binary.BigEndian, calendarBytes{uint32(a.Owner.Tenant), a.Owner.ID, a.Tribe, a.Secret})
 	return CalendarPath + base64.RawURLEncoding.EncodeToString(packed) + ".ics"
 }
 

@@ -133,7 +133,8 @@ func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own
 		case e.Type == "":
 			return entity.ErrFieldRequired.With(fmt.Sprintf("entities[%d].type", i))
 		case e.Length == 0 || end > uint64(units):
-			return entity.ErrFieldInvalid.With(fmt.Sprintf("entities[%d]", i), fmt.Sprintf("must be a non-empty range within the text (%d UTF-16 code units)", units))
+			return entity.ErrFieldInvalid.With(fmt.Sprintf("entities[%d]", i),
+				fmt.Sprintf("must be a non-empty range within the text (%d UTF-16 code units)", units))
 		case isLinkEntity(e) && !hasScheme(e.Value, "mailto:", "tel:"):
 			if err := ValidateURL(fmt.Sprintf("entities[%d].value", i), e.Value); err != nil {
 				return err

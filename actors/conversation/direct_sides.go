@@ -46,7 +46,12 @@ func InitDirect(tx *entity.Tx, said entity.Message, me, other string, side pb.Si
 func enrollClosed(tx *entity.Tx, info *pb.Conversation, user string) {
 	key, m := editOrCreateMember(tx, info, user)
 	Members.Put(tx, key, m)
-	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogSideChangedRequest{ConversationId: tx.Self().ID, UserId: user, Unaware: true, Encrypted: info.Encrypted})
+	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogSideChangedRequest{
+		ConversationId: tx.Self().ID,
+		UserId:         user,
+		Unaware:        true,
+		Encrypted:      info.Encrypted,
+	})
 }
 
 // SideOf returns the side of a current or former member of a direct conversation.
@@ -113,7 +118,8 @@ func closeSide(tx *entity.Tx, info *pb.Conversation, user string) {
 	key := memberKey(tx, user)
 	m := Members.Edit(tx, key)
 	if head := tx.Head().Seq; m.Readable[len(m.Readable)-1].From > head {
-		m.Role, m.Readable = pb.Role_ROLE_UNSPECIFIED, m.Readable[:len(m.Readable)-1] // Nothing was sent since the side reopened.
+		m.Role = pb.Role_ROLE_UNSPECIFIED
+		m.Readable = m.Readable[:len(m.Readable)-1] // Nothing was sent since the side reopened.
 	} else {
 		closeAt(m, head)
 	}

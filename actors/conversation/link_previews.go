@@ -46,7 +46,8 @@ func validatePreview(t *pb.Text) error {
 		return err
 	}
 	_, withoutScheme, _ := strings.Cut(p.Url, "://")
-	if !strings.Contains(t.Text, withoutScheme) && !slices.ContainsFunc(t.Entities, func(e *pb.TextEntity) bool { return isLinkEntity(e) && e.Value == p.Url }) {
+	if !strings.Contains(t.Text, withoutScheme) &&
+		!slices.ContainsFunc(t.Entities, func(e *pb.TextEntity) bool { return isLinkEntity(e) && e.Value == p.Url }) {
 		return entity.ErrFieldInvalid.With("preview.url", "must be one of the links in the text")
 	}
 	return firstError(ValidateTextField("preview.title", p.Title, MaxPreviewTitleChars),

@@ -63,7 +63,13 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 	}
 	notifyBotsOfMembers(tx, pb.BotUpdate_MEMBERS_JOINED, joinEvent, users...)
 	for _, user := range users {
-		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: user, PageOf: info.PageOf, Encrypted: info.Encrypted})
+		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{
+			ConversationId: tx.Self().ID,
+			Seq:            seq,
+			UserId:         user,
+			PageOf:         info.PageOf,
+			Encrypted:      info.Encrypted,
+		})
 	}
 	if info.Type == pb.Conversation_TRIBE || info.Type == pb.Conversation_GROUP && info.ParentId != 0 {
 		entered, _ := entity.Defined[tribeJoinHook](tx, "tribes")
@@ -118,7 +124,12 @@ func AcquaintedMembers(v entity.Viewer, me *pb.Member, users []string) (they []s
 	if info.ParentId == 0 || len(unsure) == 0 {
 		return they
 	}
-	above := entity.AskOptional[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: info.ParentId, UserIds: unsure, ForGroup: true}) // Fail closed.
+	// Fail closed.
+	above := entity.AskOptional[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{
+		ConversationId: info.ParentId,
+		UserIds:        unsure,
+		ForGroup:       true,
+	})
 	return append(they, above.GetUserIds()...)
 }
 

@@ -47,7 +47,8 @@ func NewPostFilter(v entity.Viewer, access *pb.PostAccessResponse) *PostFilter {
 // Hides reports whether the message at seq is hidden from the caller. author is the author's member
 // number.
 func (s *PostFilter) Hides(seq uint64, author uint32) bool {
-	r, sort := s.reader, s.classOf(seq, author)
+	r := s.reader
+	sort := s.classOf(seq, author)
 	hidden, known := s.hidden[sort]
 	if known && s.parent.GetWidened() == 0 || r.who.IsTenant() {
 		return hidden
@@ -121,7 +122,9 @@ func (s *PostFilter) classOf(seq uint64, author uint32) visibilityClass {
 	}
 	if part := seq / filterBlockSeqs; !s.loaded[part] {
 		s.loaded[part] = true
-		for key, row := range PostSettings.ScanRange(v, pb.PostSettingsKey{Seq: part * filterBlockSeqs}, pb.PostSettingsKey{Seq: (part + 1) * filterBlockSeqs}) {
+		for key, row := range PostSettings.ScanRange(v,
+			pb.PostSettingsKey{Seq: part * filterBlockSeqs},
+			pb.PostSettingsKey{Seq: (part + 1) * filterBlockSeqs}) {
 			s.settings[key.Seq] = row
 		}
 	}

@@ -63,7 +63,8 @@ func (c *verifier) members() {
 			c.report("member %d does not match the admin index", m.Number)
 		}
 		if last.From > c.info.GetLatestFrom() || m.Since > head {
-			c.report("member %d has a join position out of range (since %d, readable from %d, latest_from %d)", m.Number, m.Since, last.From, c.info.GetLatestFrom())
+			c.report("member %d has a join position out of range (since %d, readable from %d, latest_from %d)",
+				m.Number, m.Since, last.From, c.info.GetLatestFrom())
 		}
 	}
 	if c.present != c.info.GetMembers() {

@@ -185,7 +185,8 @@ func (s *dumper) row(place Key, val []byte) DumpedRow {
 		}
 	}
 	if err != nil {
-		shown.Row, shown.Fault = nil, err.Error()
+		shown.Row = nil
+		shown.Fault = err.Error()
 	}
 	return shown
 }

@@ -55,7 +55,9 @@ func (r *Registry) answerBatch(rows Reader, request []byte, env Env) (answers *p
 	var batch pb.PeerAsks
 	mustUnmarshal(request, &batch)
 	v := r.query(rows, Ref{}, Caller{}, env.Policy)
-	v.now, v.query.Env, v.query.asks = env.Now, env, int(batch.Budget)
+	v.now = env.Now
+	v.query.Env = env
+	v.query.asks = int(batch.Budget)
 	answers = &pb.PeerAnswers{Answers: Each(v, batch.Asks, v.answerPeer)}
 	answers.Spent = batch.Budget - uint32(v.query.asks)
 	if batch.WantsRevision {

@@ -231,7 +231,8 @@ func (a *replyIndex) latest(gone []seqRange) (bucket uint32) {
 
 // list returns the list of a finished segment, or nil if all of its requests have expired.
 func (a *replyIndex) list(segment uint64, oldest uint32) (l segmentList, requests []byte) {
-	l.segment, l.bucket = segment, a.latest(nil)
+	l.segment = segment
+	l.bucket = a.latest(nil)
 	packed := make([]uint64, 0, len(a.last))
 	for _, e := range a.last {
 		packed = append(packed, pack(e.fingerprint, e.seq))

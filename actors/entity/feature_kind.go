@@ -79,7 +79,8 @@ func (r *Registry) addKinds(features []Feature) (errs []error) {
 				continue
 			}
 			if other, taken := channels[prefix]; taken || strings.IndexByte(prefix, ':') != len(prefix)-1 {
-				errs = append(errs, fmt.Errorf("%s: %s has the channel prefix %q, which must end in its only colon and be unique (other kind: %s)", f.Name, p.kind, prefix, other))
+				errs = append(errs, fmt.Errorf("%s: %s has the channel prefix %q, which must end in its only colon and be unique (other kind: %s)",
+					f.Name, p.kind, prefix, other))
 			}
 			channels[prefix] = p.kind
 		}

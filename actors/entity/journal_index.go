@@ -57,7 +57,14 @@ func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, delta *In
 			fault = page.Fault
 		}
 	}()
-	v := &View{ref: ref, caller: Caller{Tenant: ref.Tenant}, reg: r, rows: &queryCache{Reader: rows}, budget: math.MaxInt, query: &queryState{Env: Env{Index: index}}}
+	v := &View{
+		ref:    ref,
+		caller: Caller{Tenant: ref.Tenant},
+		reg:    r,
+		rows:   &queryCache{Reader: rows},
+		budget: math.MaxInt,
+		query:  &queryState{Env: Env{Index: index}},
+	}
 	writes, more = ix.Update(v, delta)
 	for i := range writes {
 		w := &writes[i]

@@ -558,7 +558,10 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, pol *policy.Pol
 	if len(scope.Intervals) == 0 {
 		return Position{Ref: ref, Err: ErrLogNotFound}
 	}
-	p.Head, p.Since, p.Revision, p.PushToMembers = scope.Last(v.Head().Seq), scope.Since, v.lastRevision(), v.pushToMembers()
+	p.Head = scope.Last(v.Head().Seq)
+	p.Since = scope.Since
+	p.Revision = v.lastRevision()
+	p.PushToMembers = v.pushToMembers()
 	if scope.SignalsOnly {
 		p.Head = 0
 		p.RoomAccess = scope.RoomAccess

@@ -40,7 +40,10 @@ func (v *View) LastCommitted(through, until uint64) (seq, revision uint64) {
 	if seq == 0 || revision <= until {
 		return seq, revision
 	}
-	low, lowRevision, high := uint64(0), uint64(0), seq // Invariant: revision(low) <= until < revision(high).
+	// Invariant: revision(low) <= until < revision(high).
+	low := uint64(0)
+	lowRevision := uint64(0)
+	high := seq
 	for low+1 < high {
 		middle := low + (high-low)/2
 		seq = 0

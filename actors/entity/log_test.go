@@ -72,7 +72,10 @@ func TestReplay_ReplacesHiddenRangeWithHole(t *testing.T) {
 func TestReadScope_ExcludesHiddenEvents(t *testing.T) {
 	spans := []*pb.Interval{{From: 2, Through: 3}, {From: 7, Through: 7}, {From: 9}}
 	r := entity.ReadScope{Intervals: spans, Hidden: func(seq uint64) bool { return seq == 3 || seq == 11 }}
-	for seq, want := range map[uint64]bool{0: false, 1: false, 2: true, 3: false, 4: false, 6: false, 7: true, 8: false, 9: true, 10: true, 11: false, 1 << 40: true} {
+	for seq, want := range map[uint64]bool{
+		0: false, 1: false, 2: true, 3: false, 4: false, 6: false,
+		7: true, 8: false, 9: true, 10: true, 11: false, 1 << 40: true,
+	} {
 		if got := r.Allows(seq); got != want {
 			t.Errorf("allows %d: %v, want %v", seq, got, want)
 		}

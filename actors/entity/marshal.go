@@ -56,7 +56,9 @@ func (e *Event) Marshal() ([]byte, error) {
 		Stub: e.Stubbed,
 	}
 	if e.Audience != nil {
-		carried.Audience, carried.Users, carried.Watchers = true, e.Audience.Users, e.Audience.Subscribers
+		carried.Audience = true
+		carried.Users = e.Audience.Users
+		carried.Watchers = e.Audience.Subscribers
 	}
 	if e.Body != nil {
 		var err error

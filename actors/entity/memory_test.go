@@ -118,7 +118,18 @@ func TestTable_ScanAfterKeyStopsEarly(t *testing.T) {
 		from  string
 		limit int
 		want  string
-	}{{"", 99, "a b bb d"}, {"a", 99, "b bb d"}, {"b", 99, "bb d"}, {"ba", 99, "bb d"}, {"d", 99, ""}, {"", 1, "a"}, {"", 2, "a b"}, {"", 3, "a b bb"}, {"b", 1, "bb"}, {"bb", 1, "d"}} {
+	}{
+		{"", 99, "a b bb d"},
+		{"a", 99, "b bb d"},
+		{"b", 99, "bb d"},
+		{"ba", 99, "bb d"},
+		{"d", 99, ""},
+		{"", 1, "a"},
+		{"", 2, "a b"},
+		{"", 3, "a b bb"},
+		{"b", 1, "bb"},
+		{"bb", 1, "d"},
+	} {
 		from = c.from
 		limit = c.limit
 		w.do()

@@ -123,7 +123,8 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 	m.command = p.command
 	m.query = p.query
 	m.kind = kinds[m.On]
-	m.request, m.reply = p.in.ProtoReflect().Type(), p.out.ProtoReflect().Type()
+	m.request = p.in.ProtoReflect().Type()
+	m.reply = p.out.ProtoReflect().Type()
 	if op.GetTo() != "" {
 		m.to = in.Fields().ByName(protoreflect.Name(op.GetTo()))
 		if m.to == nil {

@@ -90,7 +90,8 @@ func retentionProblems(d protoreflect.MessageDescriptor, t *pb.Table) (faults []
 	timed := t.Retention == pb.Table_FOR_A_TIME
 	hour := len(t.Key) > 0 && t.Key[0] == pb.Table_HOUR
 	at := d.Fields().ByName(protoreflect.Name(t.At))
-	say(t.At != "" && (at == nil || at.Kind() != protoreflect.Int64Kind || at.IsList()), "has at: %q, which is not a timestamp field; write the name of an int64", t.At)
+	say(t.At != "" && (at == nil || at.Kind() != protoreflect.Int64Kind || at.IsList()),
+		"has at: %q, which is not a timestamp field; write the name of an int64", t.At)
 	say(t.At != "" && t.Retention != pb.Table_WITH_ENTITY, "has at: %q, which requires retention: WITH_ENTITY", t.At)
 	say(t.Keep != "" && t.At == "" && t.Retention == pb.Table_WITH_ENTITY, `has keep: %q, but no start time; write at: "…" with a timestamp field`, t.Keep)
 	say(t.Purpose == "", `has no purpose; write purpose: "to …"`)
@@ -204,9 +205,11 @@ func checkNumber(what string, d protoreflect.MessageDescriptor, number uint32) e
 		return nil
 	}
 	if kith {
-		return fmt.Errorf("%s %s has the number %#02x, but %#x to %#x are reserved for custom features", what, d.Name(), number, firstCustomNumber, lastCustomNumber)
+		return fmt.Errorf("%s %s has the number %#02x, but %#x to %#x are reserved for custom features",
+			what, d.Name(), number, firstCustomNumber, lastCustomNumber)
 	}
-	return fmt.Errorf("%s %s has the number %#02x, which is reserved for Kith: use one from %#x to %#x", what, d.FullName(), number, firstCustomNumber, lastCustomNumber)
+	return fmt.Errorf("%s %s has the number %#02x, which is reserved for Kith: use one from %#x to %#x",
+		what, d.FullName(), number, firstCustomNumber, lastCustomNumber)
 }
 
 // isBuiltIn reports whether a message is declared by Kith or its tests.

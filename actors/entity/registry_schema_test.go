@@ -85,7 +85,11 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 			b.Person = "by"
 			b.Key = parts{member}
 		}, "names a person in its key and in person"},
-		{"that keeps a name", func(b *pb.Table) { b.Person = "user_id" }, `keeps rows with the user id in "user_id" when that person is erased; write erase: DELETE`},
+		{
+			"that keeps a name",
+			func(b *pb.Table) { b.Person = "user_id" },
+			`keeps rows with the user id in "user_id" when that person is erased; write erase: DELETE`,
+		},
 	} {
 		table := &pb.Table{Number: 1, Since: 1, Purpose: "to test", Retention: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}
 		c.change(table)
@@ -110,7 +114,11 @@ func TestSchema_RejectsIncompleteTableOrEvent(t *testing.T) {
 	}{
 		{"whole", func(*pb.Table) {}, ""},
 		{"number 0", func(b *pb.Table) { b.Number = 0 }, "table Second has the number 0x00"},
-		{"a number that is taken", func(b *pb.Table) { b.Number = 1 }, "table number 0x01 is taken by First and Second: the next free number is 0x02, the next free block begins at 0x08"},
+		{
+			"a number that is taken",
+			func(b *pb.Table) { b.Number = 1 },
+			"table number 0x01 is taken by First and Second: the next free number is 0x02, the next free block begins at 0x08",
+		},
 		{"a number too large for a key", func(b *pb.Table) { b.Number = 0x8000 }, "table Second has the number 0x8000; it must be from 1 to 0x7fff"},
 		{"without since", func(b *pb.Table) { b.Since = 0 }, "table Second has since: 0 in its option; new declarations use since: 1"},
 		{"of a contract to come", func(b *pb.Table) { b.Since = entity.Contract + 1 }, "table Second has since: 2"},

@@ -132,16 +132,48 @@ func TestRegistry_ReportsProtoMismatches(t *testing.T) {
 		parts []entity.Part
 		want  string
 	}{
-		{"an rpc without a handler", with(logs), "Counters.Do has no handler: list entity.Command(…) or entity.Query(…) of DoRequest in a feature's Parts, and the feature in actors/feature/feature.go"},
-		{"a handler without an rpc", with(logs, entity.Command(do), entity.Command(func(*entity.Tx, *Said) (*DoResponse, error) { return nil, nil })), "no rpc takes Said"},
+		{
+			"an rpc without a handler",
+			with(logs),
+			"Counters.Do has no handler: list entity.Command(…) or entity.Query(…) of DoRequest in a feature's Parts, and the feature in actors/feature/feature.go",
+		},
+		{
+			"a handler without an rpc",
+			with(logs, entity.Command(do), entity.Command(func(*entity.Tx, *Said) (*DoResponse, error) { return nil, nil })),
+			"no rpc takes Said",
+		},
 		{"two handlers", with(logs, entity.Command(do), entity.Command(do)), "no rpc takes DoRequest"},
-		{"another reply", with(logs, entity.Command(func(*entity.Tx, *DoRequest) (*LookResponse, error) { return nil, nil })), "the handler returns LookResponse, the .proto says DoResponse"},
-		{"a query that is a command", with(logs, entity.Query(func(*entity.View, *DoRequest) (*DoResponse, error) { return nil, nil })), "Counters.Do is a Query, so its rpc needs option idempotency_level = NO_SIDE_EFFECTS"},
-		{"a hook before a query", with(logs, entity.Command(do), entity.Before(func(*entity.Tx, *LookRequest) error { return nil })), "Before(kith.test.LookRequest): there is no such command"},
+		{
+			"another reply",
+			with(logs, entity.Command(func(*entity.Tx, *DoRequest) (*LookResponse, error) { return nil, nil })),
+			"the handler returns LookResponse, the .proto says DoResponse",
+		},
+		{
+			"a query that is a command",
+			with(logs, entity.Query(func(*entity.View, *DoRequest) (*DoResponse, error) { return nil, nil })),
+			"Counters.Do is a Query, so its rpc needs option idempotency_level = NO_SIDE_EFFECTS",
+		},
+		{
+			"a hook before a query",
+			with(logs, entity.Command(do), entity.Before(func(*entity.Tx, *LookRequest) error { return nil })),
+			"Before(kith.test.LookRequest): there is no such command",
+		},
 		{"a hook before nothing", with(logs, entity.Command(do), entity.Before(func(*entity.Tx, *Said) error { return nil })), "there is no such command"},
-		{"a hook after no event", with(logs, entity.Command(do), entity.After(func(*entity.Tx, *DoRequest) error { return nil })), "After(kith.test.DoRequest): not an event"},
-		{"a consumer of a signal", with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "x", Events: []proto.Message{&Pinged{}}})), "consumer x subscribes to Pinged, which is not a durable event"},
-		{"two consumers of one name", with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "clerk"})), `consumer name "clerk" is empty or already in use`},
+		{
+			"a hook after no event",
+			with(logs, entity.Command(do), entity.After(func(*entity.Tx, *DoRequest) error { return nil })),
+			"After(kith.test.DoRequest): not an event",
+		},
+		{
+			"a consumer of a signal",
+			with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "x", Events: []proto.Message{&Pinged{}}})),
+			"consumer x subscribes to Pinged, which is not a durable event",
+		},
+		{
+			"two consumers of one name",
+			with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "clerk"})),
+			`consumer name "clerk" is empty or already in use`,
+		},
 		{"a kind without rules", with(entity.Command(do)), "Counters.Mine: USER has no rules"},
 		{"a kind with rules twice", with(logs, logs, entity.Command(do)), "duplicate rules for USER"},
 	} {
@@ -190,7 +222,13 @@ func TestRegistry_ReportsInvalidRPC(t *testing.T) {
 }
 
 // declare adds an empty message with one of our options to a file.
-func declare(f *descriptorpb.FileDescriptorProto, name string, option protoreflect.ExtensionType, value proto.Message, fields ...*descriptorpb.FieldDescriptorProto) {
+func declare(
+	f *descriptorpb.FileDescriptorProto,
+	name string,
+	option protoreflect.ExtensionType,
+	value proto.Message,
+	fields ...*descriptorpb.FieldDescriptorProto,
+) {
 	options := &descriptorpb.MessageOptions{}
 	proto.SetExtension(options, option, value)
 	f.MessageType = append(f.MessageType, &descriptorpb.DescriptorProto{Name: proto.String(name), Options: options, Field: fields})

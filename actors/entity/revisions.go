@@ -128,7 +128,8 @@ func (v *View) exchangeChanges(c ChangeQuery) (now Revisions, asks map[Ref]*Pend
 			b := batchOf[ref.Shard()]
 			q := &PendingAsk{Method: v.reg.byReq[req.ProtoReflect().Descriptor().FullName()], To: ref, Caller: v.caller, Req: req, since: c.Since(ref)}
 			q.key = q.encodeCall()
-			asks[ref], b.asks = q, append(b.asks, []*PendingAsk{q})
+			asks[ref] = q
+			b.asks = append(b.asks, []*PendingAsk{q})
 		}
 	})
 	v.query.spendAsks(len(asks))

@@ -169,7 +169,16 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	m.scheduleSweep(tx, keeping.until)
 	extra := appendOutbox(m.extra[:0], tx.tells)
 	extra = m.requests.store(m, tx, extra, keeping, req, reply, env)
-	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, NextTimer: tx.nextTimer, UploadBytes: tx.uploadBytes, Usage: tx.usage}
+	out := Outcome{
+		Reply:       reply,
+		Events:      tx.events,
+		Signals:     tx.signals,
+		Quotas:      tx.quotas,
+		Tells:       tx.tells,
+		NextTimer:   tx.nextTimer,
+		UploadBytes: tx.uploadBytes,
+		Usage:       tx.usage,
+	}
 	out.Writes = m.applyWrites(tx, extra)
 	out.ReleasesBudget = tx.releasesBudget
 	clear(extra)
@@ -240,7 +249,15 @@ func recoverQuery(out *Outcome) {
 
 // query returns a View of an entity in the durable view, for one query.
 func (r *Registry) query(reader Reader, ref Ref, caller Caller, pol *policy.Policy) *View {
-	return &View{ref: ref, caller: caller, policy: pol, reg: r, rows: &queryCache{Reader: reader}, budget: StepReads.Of(pol), query: &queryState{asks: QueryAsks.Of(pol)}}
+	return &View{
+		ref:    ref,
+		caller: caller,
+		policy: pol,
+		reg:    r,
+		rows:   &queryCache{Reader: reader},
+		budget: StepReads.Of(pol),
+		query:  &queryState{asks: QueryAsks.Of(pol)},
+	}
 }
 
 func protoValue(m proto.Message) protoreflect.Value {

@@ -72,7 +72,8 @@ func (m *storeMerger) addCommit(p StorePart) error {
 			merged.Read = c.Read
 		}
 		slices.Sort(merged.Begun)
-		merged.Begun, m.consumers[c.Consumer] = slices.Compact(merged.Begun), merged
+		merged.Begun = slices.Compact(merged.Begun)
+		m.consumers[c.Consumer] = merged
 	}
 	return err
 }

@@ -27,7 +27,10 @@ func TestMergeStores_KeepsOnlyUnhandledEvents(t *testing.T) {
 			row, _ := j.Row(commit)
 			must(store.Commit([]entity.Write{row}))
 		}
-		meta := entity.CommitMeta{At: time.UnixMilli(int64(revision)), Consumers: []*entity.Progress{{Consumer: "custom", Commit: handled, Begun: []uint32{1, uint32(handled)}}}}
+		meta := entity.CommitMeta{
+			At:        time.UnixMilli(int64(revision)),
+			Consumers: []*entity.Progress{{Consumer: "custom", Commit: handled, Begun: []uint32{1, uint32(handled)}}},
+		}
 		must(store.Commit([]entity.Write{entity.RevisionRow(revision, meta), entity.TenantRow("acme", 1, revision)}))
 		return entity.StorePart{Rows: store.Rows(), Shards: shards}
 	}

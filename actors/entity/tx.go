@@ -168,7 +168,8 @@ func (tx *Tx) Emit(body Message) uint64 {
 	}
 	prev := tx.head.Message
 	seq := tx.head.Seq + 1
-	tx.head.Seq, tx.head.At = seq, tx.now.UnixMilli()
+	tx.head.Seq = seq
+	tx.head.At = tx.now.UnixMilli()
 	if t.Class == pb.Class_HISTORY {
 		tx.CountMessage()
 		tx.head.Ordinal++

@@ -190,8 +190,16 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 			return []entity.Write{w.withHeader(2, func(h *entity.Header) { h.At -= 1000 })}
 		}, "event 2 is earlier than the one before it"},
 		{"no revision", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 0)} }, "event 3 has no revision"},
-		{"a revision of the future", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 99)} }, "event 3 has the revision 99, but the last commit"},
-		{"a revision that falls", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(4, 1)} }, "event 4 has the revision 1, which is lower than 2"},
+		{
+			"a revision of the future",
+			func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 99)} },
+			"event 3 has the revision 99, but the last commit",
+		},
+		{
+			"a revision that falls",
+			func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(4, 1)} },
+			"event 4 has the revision 1, which is lower than 2",
+		},
 		{"a log without a beginning", func(w *fixture) []entity.Write { return gone(key(originTable, nil)) }, "its log has events but no origin row"},
 		{"a row that cannot be decoded", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(countTable, str("k")), Val: []byte{0x08}}}
@@ -208,14 +216,22 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 		{"rows of a tenant without a name", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: entity.RowKey(other, countTable, str("k")), Val: []byte{}}}
 		}, "7/CONVERSATION/5: its tenant has no name"},
-		{"two tenants with a number", func(w *fixture) []entity.Write { return []entity.Write{entity.TenantRow("zeta", 1, 0)} }, "has the number 1, which is invalid or shared with"},
+		{
+			"two tenants with a number",
+			func(w *fixture) []entity.Write { return []entity.Write{entity.TenantRow("zeta", 1, 0)} },
+			"has the number 1, which is invalid or shared with",
+		},
 		{"an entity of no kind", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: entity.RowKey(entity.Ref{Tenant: 1, Kind: 99, ID: 5}, countTable, str("k")), Val: []byte{}}}
 		}, "this program does not know its kind"},
 		{"a row in another shard", func(w *fixture) []entity.Write {
 			return []entity.Write{inShard(w.row(key(countTable, str("k"))), (one.Shard()+1)%entity.Shards)}
 		}, "where they are never found; they belong in shard"},
-		{"a key of no row", func(w *fixture) []entity.Write { return []entity.Write{{Key: []byte{1, 2, 3, 4, 5}, Val: []byte{}}} }, "the key 0102030405 is invalid"},
+		{
+			"a key of no row",
+			func(w *fixture) []entity.Write { return []entity.Write{{Key: []byte{1, 2, 3, 4, 5}, Val: []byte{}}} },
+			"the key 0102030405 is invalid",
+		},
 		{"a feature's row outside of every entity", func(w *fixture) []entity.Write {
 			lower, _ := entity.System(3, countTable)
 			return []entity.Write{{Key: lower, Val: []byte{}}}
@@ -251,7 +267,11 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 		{"a user's row that is none of theirs", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(accountTable, nil), Val: []byte{}}}
 		}, "the row of the table Account is declared to be about its user, but the entity is not a user"},
-		{"a timer that is never found", func(w *fixture) []entity.Write { return gone(w.first(dueTable).Key) }, "its timer for a sweep is missing from the index"},
+		{
+			"a timer that is never found",
+			func(w *fixture) []entity.Write { return gone(w.first(dueTable).Key) },
+			"its timer for a sweep is missing from the index",
+		},
 		{"a timer that is found and is none", func(w *fixture) []entity.Write {
 			lower, upper := entity.Range(one, timerTable)
 			return []entity.Write{{Key: lower, End: upper}}

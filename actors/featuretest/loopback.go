@@ -21,7 +21,8 @@ type Loopback struct {
 // Query runs a query that reads its own entity from own. An error or an ask in a loop fails the test.
 func (l *Loopback) Query(t testing.TB, reg *entity.Registry, own entity.Reader, c entity.Caller, req entity.Message) entity.Message {
 	t.Helper()
-	l.RoundTrips, l.reg = 0, reg.WithStores(l).WithLoopCheck(func(stack string) { t.Errorf("%T asks in a loop:\n%s", req, stack) })
+	l.RoundTrips = 0
+	l.reg = reg.WithStores(l).WithLoopCheck(func(stack string) { t.Errorf("%T asks in a loop:\n%s", req, stack) })
 	call, err := reg.NewInternalCall(c, req)
 	if err != nil {
 		t.Fatal(err)

@@ -202,10 +202,12 @@ func (a *Activation) run(j *Job) bool {
 
 // loadPolicy looks up the tenant's policy. It runs once per Step, so that a Step never sees two policies.
 func (a *Activation) loadPolicy() {
-	c, t := a.core, a.Ref().Tenant
+	c := a.core
+	t := a.Ref().Tenant
 	if p := c.Policy(t); p != a.policy {
 		served := c.Served.Get(t)
-		a.policy, a.budget = p, c.dailyBudgets.Of(served)
+		a.policy = p
+		a.budget = c.dailyBudgets.Of(served)
 		if served != nil {
 			a.meter = served.Meter()
 		}

@@ -66,7 +66,8 @@ func (a *Activation) holdIfBlocked(j *Job) bool {
 	case ok && s.calls && a.heldCount >= a.core.MaxMailbox/2 && len(behind) >= maxHeldWhenBusy:
 		a.run(refuseHeld(j))
 	case ok:
-		j.heldAt, a.held[s] = a.core.Clock.Elapsed(), append(behind, j)
+		j.heldAt = a.core.Clock.Elapsed()
+		a.held[s] = append(behind, j)
 		a.heldCount++
 	}
 	return ok

@@ -171,7 +171,14 @@ func (k *serverClock) adjust() (jumped time.Duration) {
 	defer k.mu.Unlock()
 	w := k.clock.Status()
 	old := k.anchor.Load()
-	now := &clockAnchor{elapsed: k.clock.Elapsed(), slept: old.slept, synced: old.synced, guessed: old.guessed, uncertainSince: old.uncertainSince, lags: old.lags}
+	now := &clockAnchor{
+		elapsed:        k.clock.Elapsed(),
+		slept:          old.slept,
+		synced:         old.synced,
+		guessed:        old.guessed,
+		uncertainSince: old.uncertainSince,
+		lags:           old.lags,
+	}
 	now.at = old.after(now.elapsed)
 	if slept := w.Uptime - now.elapsed; w.Boot != 0 && slept-old.slept >= minSleep {
 		now.at = now.at.Add(slept - old.slept)
@@ -315,7 +322,9 @@ func (r *Replica) logMove(by time.Duration, why string) {
 // commitMeta returns the metadata to store with a commit.
 func (c *Core) commitMeta() entity.CommitMeta {
 	m := c.time.commitMeta()
-	m.At, m.Refiring, m.Consumers = c.Now(), c.timers.refiring.Load(), c.consumers.progress()
+	m.At = c.Now()
+	m.Refiring = c.timers.refiring.Load()
+	m.Consumers = c.consumers.progress()
 	return m
 }
 

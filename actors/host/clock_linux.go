@@ -17,7 +17,8 @@ const maxError = 16 * time.Second
 func (m systemClock) Status() (w ClockStatus) {
 	var up unix.Timespec
 	if m.boot != 0 && unix.ClockGettime(unix.CLOCK_BOOTTIME, &up) == nil {
-		w.Boot, w.Uptime = m.boot, time.Duration(up.Nano())
+		w.Boot = m.boot
+		w.Uptime = time.Duration(up.Nano())
 	}
 	var t unix.Timex
 	_, err := unix.Adjtimex(&t)

@@ -74,7 +74,9 @@ func (c *Core) replicate(g *Group, journaled bool) error {
 		it := &g.items[i]
 		n := CallResult{Events: it.out.Events}
 		if j := it.job; j != nil && (j.done != nil || j.id.Router != 0) {
-			n.ID, n.Done, n.Result = j.id, j.done, it.result()
+			n.ID = j.id
+			n.Done = j.done
+			n.Result = it.result()
 		}
 		if n.ID.Router != 0 && it.activation != nil && it.activation.Ref().Kind == pb.Kind_USER {
 			n.TellsPending, _ = c.outbox.pendingFor(it.activation.Ref())

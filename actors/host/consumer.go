@@ -138,7 +138,8 @@ func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 		f.commit = come.Commit
 		f.backfillKey = come.Read
 		f.stuckAt = come.StuckAt
-		cs.byName[name], cs.all = f, append(cs.all, f)
+		cs.byName[name] = f
+		cs.all = append(cs.all, f)
 	}
 	if !begins {
 		return nil
@@ -297,7 +298,8 @@ func (f *consumerRunner) trackStall(view entity.Reader, err error) {
 			f.commit = min(last, f.commit+step)
 			err = entity.ReadJournal(view, f.commit, func(uint64, []entity.JournalEntry) bool { return false })
 		}
-		f.stuckAt, f.backfillKey = 0, f.backfillStart()
+		f.stuckAt = 0
+		f.backfillKey = f.backfillStart()
 		f.core.metrics.skipped.Add(float64(f.commit - from))
 		f.core.Log.Error("consumer skipped corrupt journal entries", "consumer", f.Name, "commits", f.commit-from)
 	}
@@ -469,7 +471,8 @@ func (f *consumerRunner) ended(e entity.JournalEntry, l *eventQueue, err error, 
 	f.dequeue(e.Ref, l)
 	more := len(l.events) > 0
 	if more {
-		e.Seq, l.begun = l.events[0].seq, f.core.Clock.Elapsed()
+		e.Seq = l.events[0].seq
+		l.begun = f.core.Clock.Elapsed()
 	}
 	f.mu.Unlock()
 	if more {

@@ -212,7 +212,8 @@ func TestConsumer_DeadLettersExpiredEvent(t *testing.T) {
 	n.settle()
 	n.wantRows("when it is given up", 1, 1, 0)
 	dead, all, err := n.DeadLetters(10)
-	if err != nil || all != 1 || dead[0].Method != "clerk" || !strings.Contains(dead[0].Reason, errBusy.Error()) || !strings.Contains(dead[0].Reason, giveUp.String()) {
+	if err != nil || all != 1 || dead[0].Method != "clerk" || !strings.Contains(dead[0].Reason, errBusy.Error()) ||
+		!strings.Contains(dead[0].Reason, giveUp.String()) {
 		t.Errorf("dead letters: %+v, %v", dead, err)
 	}
 	o.want(t, "then", "1/1", "1/1", "1/1", "1/2")

@@ -249,7 +249,10 @@ func NewCore(cfg Config) (*Core, error) {
 // all of its entries.
 func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	c := &Core{Replica: r, Scheduler: s, replicatedLog: log}
-	c.outbox.core, c.timers.core, c.sweeper.core, c.deleter.core = c, c, c, c
+	c.outbox.core = c
+	c.timers.core = c
+	c.sweeper.core = c
+	c.deleter.core = c
 	c.admission.init(r.Served.Limiter())
 	c.tellSender, _ = log.(TellSender)
 	c.timers.paused.Store(r.TimersPaused)
@@ -360,7 +363,8 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 		a = &Activation{core: c}
 		a.memory = entity.NewMemory(ref, a.openView)
 		a.memory.Mutant = c.Mutant
-		s.activations[ref], a.lruEntry = a, s.lru.PushBack(a)
+		s.activations[ref] = a
+		a.lruEntry = s.lru.PushBack(a)
 		c.Scheduler.Spawn(a)
 		c.metrics.entities.Inc()
 	}

@@ -277,7 +277,8 @@ func TestMetrics_CoverCore(t *testing.T) {
 		got[f.GetName()] = m.GetGauge().GetValue() + m.GetCounter().GetValue()
 	}
 	for name, want := range map[string]float64{
-		"entities": 1, "unreleased": 4, "panics_total": 1, "limit_exceeded_total": 1, "overloaded_total": 1, "clock_held": 0, "dead_letters_total": 0, "unreadable_total": 0,
+		"entities": 1, "unreleased": 4, "panics_total": 1, "limit_exceeded_total": 1, "overloaded_total": 1,
+		"clock_held": 0, "dead_letters_total": 0, "unreadable_total": 0,
 	} {
 		if got["kith_host_"+name] != want {
 			t.Errorf("%s = %v, want %v", name, got["kith_host_"+name], want)

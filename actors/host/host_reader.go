@@ -32,7 +32,9 @@ func Open(cfg Config) (r *Reader, err error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	r.stop, r.recoversPanics, r.queue.maxRunning = cancel, true, runtime.GOMAXPROCS(0) // Half of the pool.
+	r.stop = cancel
+	r.recoversPanics = true
+	r.queue.maxRunning = runtime.GOMAXPROCS(0) // Half of the pool.
 	r.replaceWorker = func() func() { return r.addWorker(ctx) }
 	r.coroutines = entity.NewCoroutinePool()
 	for range 2 * runtime.GOMAXPROCS(0) {

@@ -370,5 +370,6 @@ func (ix *indexer) register(r prometheus.Registerer) {
 	}
 	r.MustRegister(ix.spent, ix.rebuilds,
 		gauge("kith_index_lag_seconds", "How far the search index lags behind new messages.", func(s IndexStatus) float64 { return s.Behind.Seconds() }),
-		gauge("kith_index_built_ratio", "Estimated fraction of conversations in the search index. Less than 1 during a build.", func(s IndexStatus) float64 { return s.Built }))
+		gauge("kith_index_built_ratio", "Estimated fraction of conversations in the search index. Less than 1 during a build.",
+			func(s IndexStatus) float64 { return s.Built }))
 }

@@ -398,8 +398,9 @@ func (b *dailyBudget) evictSmallAccounts() {
 }
 
 var (
-	budgetLabels  = []string{"tenant", "resource"}
-	budgetUsed    = prometheus.NewDesc("kith_budget_used_bytes", "Bytes that this node has counted against a tenant's daily budget since midnight UTC.", budgetLabels, nil)
+	budgetLabels = []string{"tenant", "resource"}
+	budgetUsed   = prometheus.NewDesc("kith_budget_used_bytes",
+		"Bytes that this node has counted against a tenant's daily budget since midnight UTC.", budgetLabels, nil)
 	budgetLimit   = prometheus.NewDesc("kith_budget_limit_bytes", "A tenant's daily budget; 0 means no limit.", budgetLabels, nil)
 	budgetRefused = prometheus.NewDesc("kith_budget_refused_total", "Commands rejected by the daily budget of an account or a tenant.", budgetLabels, nil)
 )

@@ -83,7 +83,11 @@ func TestThrottle_AcceptsCallThatEndsState(t *testing.T) {
 	}{
 		{0, Light_ON, true}, {time.Second, Light_OFF, true}, {0, Light_OFF, false}, {time.Second, Light_ON, false},
 		{time.Second, Light_ON, true}, {0, Light_OFF, true}, {0, Light_OFF, false},
-		{throttlePeriod, Light_ON, true}, {throttlePeriod - time.Second, Light_OFF, true}, {2 * time.Second, Light_OFF, false}, {0, Light_ON, true}, {0, Light_OFF, true},
+		{throttlePeriod, Light_ON, true},
+		{throttlePeriod - time.Second, Light_OFF, true},
+		{2 * time.Second, Light_OFF, false},
+		{0, Light_ON, true},
+		{0, Light_OFF, true},
 	} {
 		n.pass(c.after)
 		if got := n.flick("ann", c.light); got != c.want {

@@ -64,7 +64,8 @@ func (e *timeBudgets) charge(j *Job, p *policy.Policy, took, now time.Duration) 
 	rest := time.Duration(float64(min(took, maxCharge)) / slowTimePerMinute.Of(p).Minutes())
 	e.clearAt[key] = min(max(now, e.clearAt[key])+rest, now+budgetBurst+maxPenalty)
 	if key.tells {
-		e.clearAt[budgetKey{key.caller, true, j.tell.From}], e.clearAt[budgetKey{key.caller, true, call.To}] = e.clearAt[key], e.clearAt[key]
+		e.clearAt[budgetKey{key.caller, true, j.tell.From}] = e.clearAt[key]
+		e.clearAt[budgetKey{key.caller, true, call.To}] = e.clearAt[key]
 	}
 	e.allClearAt.Store(max(e.allClearAt.Load(), int64(e.clearAt[key]-budgetBurst)))
 }

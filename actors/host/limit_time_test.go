@@ -33,7 +33,11 @@ func TestTimeBudget_ChargesSlowStepsImmediately(t *testing.T) {
 			n.settle()
 			return is
 		}
-		got := []bool{refused(n.call(telling)), refused(n.call(&DoRequest{CounterId: 3, Acts: []*Act{To(4, Add("a"))}})), refused(n.callBy(n.caller("acme", "other"), telling))}
+		got := []bool{
+			refused(n.call(telling)),
+			refused(n.call(&DoRequest{CounterId: 3, Acts: []*Act{To(4, Add("a"))}})),
+			refused(n.callBy(n.caller("acme", "other"), telling)),
+		}
 		n.pass(maxPenalty)
 		got = append(got, refused(n.call(telling)))
 		if !slices.Equal(got, want) {

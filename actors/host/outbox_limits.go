@@ -105,7 +105,8 @@ func (o *outbox) nextOfCaller(t *entity.Tell) *entity.Tell {
 	q.runsIn = nil
 	for f.running--; len(f.waiting) > 0 && f.running < o.core.MaxTellsPerCaller; {
 		next := f.waiting[0]
-		f.waiting[0], f.waiting = nil, f.waiting[1:]
+		f.waiting[0] = nil
+		f.waiting = f.waiting[1:]
 		if next.held && o.startAs(next, f.caller) {
 			return next.tells[0]
 		}

@@ -91,7 +91,8 @@ func TestOutbox_YieldingMethodIsRefusedWhileQueueIsLong(t *testing.T) {
 	refused := func(counter uint64) bool {
 		call := n.call(&DoRequest{CounterId: counter})
 		method := *call.Method
-		method.Yields, call.Method = true, &method
+		method.Yields = true
+		call.Method = &method
 		_, now := n.command(&Job{call: call, done: func(entity.Result) {}})
 		return now
 	}
@@ -128,7 +129,8 @@ func TestBackpressure_RefusesCallerWithBacklog(t *testing.T) {
 		telling := &DoRequest{CounterId: 3, Acts: []*Act{To(4, Add("a"))}}
 		urgent := n.call(telling)
 		method := *urgent.Method
-		method.Urgent, urgent.Method = true, &method
+		method.Urgent = true
+		urgent.Method = &method
 		got := []bool{
 			refused(n.call(telling)), refused(n.call(&DoRequest{CounterId: 3, Acts: []*Act{Say("hello")}})),
 			refused(n.callBy(n.caller("acme", "other"), telling)), refused(urgent),

@@ -416,7 +416,10 @@ func (e *outboxProbe) Published(event *entity.Event) {
 // what it tells them.
 func TestOutbox_QueuesTellsBeforePublishing(t *testing.T) {
 	e := &outboxProbe{}
-	n := newNode(t, func(c *Config) { e.Listener, c.Listener = c.Listener, e })
+	n := newNode(t, func(c *Config) {
+		e.Listener = c.Listener
+		c.Listener = e
+	})
 	e.pending = func() int { return n.PendingTells() }
 	n.submit("teller", 1, Say("x"), To(2, Add("a")))
 	n.run()

@@ -119,7 +119,14 @@ func (v *readContext) initialPositions(viewer entity.Caller, heard map[entity.Re
 }
 
 // addPositions adds the positions in the most recently active subscriptions, and in the other logs in heard.
-func (v *readContext) addPositions(w *entity.InitialPositions, viewer entity.Caller, all []entity.Subscription, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) {
+func (v *readContext) addPositions(
+	w *entity.InitialPositions,
+	viewer entity.Caller,
+	all []entity.Subscription,
+	heard map[entity.Ref]uint64,
+	pol *policy.Policy,
+	sure bool,
+) {
 	latest := v.replica.latestLogs(all, heard, pol)
 	w.More = w.More || len(latest) > entity.MaxChannels.Of(pol)
 	w.Positions = slices.Grow(w.Positions, min(len(latest), entity.MaxChannels.Of(pol)))
@@ -271,6 +278,7 @@ func (h *headCache) put(ref entity.Ref, room *cachedHead, read entity.LogState) 
 		read.Revision = room.Revision
 		read.At = room.At
 	}
-	room.LogState, room.known = read, true
+	room.LogState = read
+	room.known = true
 	return read
 }

@@ -13,7 +13,11 @@ type frozenClock struct{ Clock }
 func (frozenClock) Elapsed() time.Duration { return 0 }
 
 func TestWatchdog_LimitsSlowQueries(t *testing.T) {
-	r := &Replica{Config: Config{Clock: frozenClock{}}, queue: fairQueue{maxRunning: 2}, metrics: &metrics{overloaded: prometheus.NewCounter(prometheus.CounterOpts{Name: "overloaded"})}}
+	r := &Replica{
+		Config:  Config{Clock: frozenClock{}},
+		queue:   fairQueue{maxRunning: 2},
+		metrics: &metrics{overloaded: prometheus.NewCounter(prometheus.CounterOpts{Name: "overloaded"})},
+	}
 	after := func(took time.Duration) *watchdog { return &watchdog{replica: r, began: -took} }
 	want := func(what string, w *watchdog, goesOn bool) {
 		t.Helper()

@@ -151,7 +151,8 @@ func NumberTenants(view entity.Reader, lives map[string]uint64) (numbers map[str
 		numbers[name] = known[name]
 		if numbers[name] == 0 {
 			last++
-			numbers[name], writes = last, append(writes, entity.TenantRow(name, last, lives[name]))
+			numbers[name] = last
+			writes = append(writes, entity.TenantRow(name, last, lives[name]))
 		}
 	}
 	return numbers, writes, nil

@@ -275,7 +275,11 @@ func TestSimulatedSets_BehaveLikeOneServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	for id, want := range map[mutant.ID]string{
-		scalarToken: "sync missed", loginTwoSnapshots: "login lacks", checksOwnOutbox: "ran twice", acceptsOldStream: "ran twice", errorReachesHandler: "sync missed",
+		scalarToken:         "sync missed",
+		loginTwoSnapshots:   "login lacks",
+		checksOwnOutbox:     "ran twice",
+		acceptsOldStream:    "ran twice",
+		errorReachesHandler: "sync missed",
 	} {
 		if err := firstFailure(id); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the mutant %s fails with %v, want %q", id, err, want)

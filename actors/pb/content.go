@@ -16,7 +16,8 @@ func (c *Content) Caption() *Text {
 // SetCaption replaces the caption of c. It does nothing if c cannot have one.
 func (c *Content) SetCaption(caption *Text) {
 	if text, entities := c.captionFields(); text != nil {
-		*text, *entities = caption.GetText(), caption.GetEntities()
+		*text = caption.GetText()
+		*entities = caption.GetEntities()
 	}
 }
 

@@ -74,7 +74,12 @@ func TestDeclarations_RejectInvalidKey(t *testing.T) {
 		{"rows", 5, good, "the policy key rows is declared by actors/feature/a and by actors/feature/b"},
 		{"other", 11, good, "the profile kaliu is not valid: other is 11; it must be from 1 to 10"},
 		{"other", 5, with(func(s *Setting[int]) { s.Profiles = map[string]int{"easemob": 0} }), "the profile easemob is not valid: other is 0"},
-		{"other", 5, with(func(s *Setting[int]) { s.Profiles = map[string]int{"esemob": 5} }), `other of actors/feature/b has a value in "esemob", which is not a profile`},
+		{
+			"other",
+			5,
+			with(func(s *Setting[int]) { s.Profiles = map[string]int{"esemob": 5} }),
+			`other of actors/feature/b has a value in "esemob", which is not a profile`,
+		},
 		{"other", 5, with(func(s *Setting[int]) { s.About = "" }), "other of actors/feature/b has no About"},
 		{"other", 5, with(func(s *Setting[int]) { s.Unit = "" }), "other of actors/feature/b has no Unit"},
 		{"maxOther", 5, good, `"maxOther" of actors/feature/b must be in snake case`},

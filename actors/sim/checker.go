@@ -132,7 +132,13 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 	}
 	c.oracle.recordTime(env.Now)
 	c.queued.effects = append(c.queued.effects, c.oracle.observePosts(ref, j, out), c.oracle.observeNameConflict(ref, j, out))
-	c.queued.effects = append(c.queued.effects, c.oracle.observeTimers(b, j, env, out), c.oracle.observeForwards(j, out), c.oracle.observeSides(ref, j, env, out), c.oracle.observeViews(ref, j, env, out))
+	c.queued.effects = append(
+		c.queued.effects,
+		c.oracle.observeTimers(b, j, env, out),
+		c.oracle.observeForwards(j, out),
+		c.oracle.observeSides(ref, j, env, out),
+		c.oracle.observeViews(ref, j, env, out),
+	)
 	for _, e := range out.Events {
 		c.claims[e] = cl
 		if becameLarge(e) { // The members whose join made the conversation large also receive this event.
@@ -140,7 +146,13 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 		}
 		c.queued.effects = append(c.queued.effects, c.oracle.observeEvent(e), c.oracle.observeMentions(e, env))
 	}
-	c.queued.effects = append(c.queued.effects, c.oracle.observeMemberRows(ref, out.Writes, false), c.oracle.observeReadMarkers(ref, out.Writes), c.oracle.observeSignals(ref, j, out), c.oracle.observePage(ref, j, out))
+	c.queued.effects = append(
+		c.queued.effects,
+		c.oracle.observeMemberRows(ref, out.Writes, false),
+		c.oracle.observeReadMarkers(ref, out.Writes),
+		c.oracle.observeSignals(ref, j, out),
+		c.oracle.observePage(ref, j, out),
+	)
 	c.queued.effects = append(c.queued.effects, c.oracle.observeMeetups(ref, j, env.Now, out), c.oracle.observeCallSignals(ref, out))
 }
 
@@ -173,7 +185,8 @@ func (c *checker) compare(b *host.Activation, j *host.Job, env entity.Env, out *
 	case out.ExceededLimit != "":
 		c.w.fail("%s exceeded a limit: %s", jobName(j), out.ExceededLimit)
 	case Format(*out) != Format(want):
-		c.w.fail("%s on %s: the outcomes differ, although the rows are the same. With cached rows:\n%s\nwithout:\n%s", jobName(j), b.Ref(), Format(*out), Format(want))
+		c.w.fail("%s on %s: the outcomes differ, although the rows are the same. With cached rows:\n%s\nwithout:\n%s",
+			jobName(j), b.Ref(), Format(*out), Format(want))
 	default:
 		if diff := diffWrites(out.Writes, want.Writes); diff != "" {
 			c.w.fail("%s on %s: the rows written with and without cached rows differ: %s", jobName(j), b.Ref(), diff)

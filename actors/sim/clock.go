@@ -58,7 +58,9 @@ const maxAutoCorrection = time.Hour
 // set changes the clock, usually to a wrong time.
 func (c *clocks) set(rng *rand.Rand) {
 	c.synced = false
-	c.ahead, c.behind = c.ahead+maxAutoCorrection, c.behind+maxAutoCorrection // The node adopts small offsets automatically.
+	// The node adopts small offsets automatically.
+	c.ahead += maxAutoCorrection
+	c.behind += maxAutoCorrection
 	const day = 24 * time.Hour
 	switch days := []int{-3000, -365, -30, 30, 365, 5 * 365}; rng.IntN(3) {
 	case 0:
@@ -157,7 +159,8 @@ func (w *world) detectSetBack(look func()) {
 	if !w.core.Now().Before(before) {
 		return
 	}
-	w.setBack, w.earlier = true, w.core.Now().UnixMilli()
+	w.setBack = true
+	w.earlier = w.core.Now().UnixMilli()
 	w.trace("set back from %v to %v", before, w.core.Now())
 	w.core.Tick()
 	w.settle()

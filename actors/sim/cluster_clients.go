@@ -160,7 +160,8 @@ func (c *Cluster) onStep(a *attempt, out *entity.Outcome) {
 	case a.batch != nil:
 		c.Counts["calls run again by the next leader"]++
 	}
-	a.batch, a.outcome = c.queued, Format(entity.Outcome{Reply: out.Reply, Err: out.Err})
+	a.batch = c.queued
+	a.outcome = Format(entity.Outcome{Reply: out.Reply, Err: out.Err})
 	does := out.Err == nil && !out.Repeat && len(out.Writes) > 0
 	recent := c.w.elapsed-a.began < time.Hour // Request IDs eventually expire.
 	c.w.check.queued.effects = append(c.w.check.queued.effects, func() {
@@ -208,7 +209,8 @@ func (c *Cluster) onResult(cl *client, a *attempt, n *Node, res entity.Result) {
 		c.w.fail("%s has answered %s twice", n, call.Method.Name)
 	}
 	cl.open = slices.DeleteFunc(cl.open, func(r *request) bool { return r == a.request })
-	c.unanswered, c.releasedRevision = c.unanswered-1, max(c.releasedRevision, n.revision())
+	c.unanswered--
+	c.releasedRevision = max(c.releasedRevision, n.revision())
 	c.Counts["commands answered"]++
 	c.w.check.onReply(res)
 }

@@ -139,7 +139,9 @@ func (n *Node) Lead(number uint64, wake func()) *Term {
 	if c.inFlight != nil && c.inFlight.committed {
 		w.check.onSync()
 	}
-	c.queued, c.inFlight, w.check.inFlight = &batch{term: number}, nil, commitState{}
+	c.queued = &batch{term: number}
+	c.inFlight = nil
+	w.check.inFlight = commitState{}
 	if err := w.check.checkAfterCrash(); err != nil {
 		w.fail("%s begins to lead: %w", n, err)
 	}
@@ -161,7 +163,9 @@ func (t *Term) Open(log host.ReplicatedLog) (bool, error) {
 		core.End()
 		return false, nil
 	}
-	t.Core, c.w.core, c.term = core, core, t
+	t.Core = core
+	c.w.core = core
+	c.term = t
 	t.Tick()
 	return true, nil
 }
@@ -191,7 +195,8 @@ func (t *Term) Commit() error {
 			break
 		}
 		c.w.check.onTake()
-		c.queued, c.inFlight = &batch{term: t.number}, c.queued
+		c.inFlight = c.queued
+		c.queued = &batch{term: t.number}
 		if err := t.Sync(g); err != nil || t.over {
 			return err
 		}

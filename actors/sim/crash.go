@@ -152,7 +152,8 @@ func (d *driver) readLog() {
 	}
 	w := d.w
 	d.conv = all[w.rng.IntN(len(all))]
-	ref, viewer := d.conv.ref, d.caller(false)
+	ref := d.conv.ref
+	viewer := d.caller(false)
 	if ref.Tenant != viewer.Tenant {
 		return
 	}

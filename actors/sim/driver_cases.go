@@ -94,7 +94,11 @@ func (d *driver) planSpamDecision() {
 	tenant, _ := d.w.core.Tenant("east")
 	for _, c := range d.queuedCases(entity.TenantRef(tenant)) {
 		if c.Automated && c.Reason == pb.Case_SPAM {
-			d.planDecision(entity.UserCaller(tenant, "mia", "laptop"), c.Id, &pb.CaseDecision{Outcome: pb.CaseDecision_SANCTION, Sanction: pb.Sanction_LIMITED, Statement: "spam"})
+			d.planDecision(entity.UserCaller(tenant, "mia", "laptop"), c.Id, &pb.CaseDecision{
+				Outcome:   pb.CaseDecision_SANCTION,
+				Sanction:  pb.Sanction_LIMITED,
+				Statement: "spam",
+			})
 			return
 		}
 	}
@@ -119,7 +123,11 @@ func (d *driver) closeStaffReports() {
 		key := entity.KeyCaller(tenant, "shop", "")
 		for _, c := range d.queuedCases(entity.TenantRef(tenant)) {
 			d.submit(key, "Cases.Claim", &pb.ClaimCaseRequest{CaseId: c.Id})
-			d.submit(key, "Cases.Decide", &pb.DecideCaseRequest{CaseId: c.Id, SeenSeq: math.MaxUint32, Decision: &pb.CaseDecision{Outcome: pb.CaseDecision_DISMISS}})
+			d.submit(key, "Cases.Decide", &pb.DecideCaseRequest{
+				CaseId:   c.Id,
+				SeenSeq:  math.MaxUint32,
+				Decision: &pb.CaseDecision{Outcome: pb.CaseDecision_DISMISS},
+			})
 			d.w.settle()
 		}
 	}

@@ -34,7 +34,10 @@ func (d *driver) planMailbox() {
 	for range 3 {
 		d.nonce++
 		envelope := &pb.OutgoingEnvelope{UserId: who.User, Address: who.Device, Body: fmt.Appendf(nil, "envelope %d", d.nonce)}
-		d.planOwn(entity.UserCaller(who.Tenant, d.pick(who.User, d.pick(userIDs...)), "phone"), &pb.DeliverEnvelopesRequest{UserId: who.User, Envelopes: []*pb.OutgoingEnvelope{envelope}})
+		d.planOwn(
+			entity.UserCaller(who.Tenant, d.pick(who.User, d.pick(userIDs...)), "phone"),
+			&pb.DeliverEnvelopesRequest{UserId: who.User, Envelopes: []*pb.OutgoingEnvelope{envelope}},
+		)
 	}
 	d.pause()
 	d.planOwn(who, &pb.AckMailboxRequest{Address: who.Device, Through: d.w.rng.Uint64N(3)})

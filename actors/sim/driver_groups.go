@@ -149,7 +149,11 @@ func (d *driver) planAuthorActions() {
 				convs := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return t.lastMarked(d.hints.TextEntity) == 0 })
 				if len(convs) == 0 {
 					if d.choose(d.conversations()) { // Create a poll for next time.
-						d.plan(d.caller(false).User, "Polls.Create", &pb.CreatePollRequest{ConversationId: d.conv.ref.ID, Question: "where?", Options: []string{"here", "there"}})
+						d.plan(d.caller(false).User, "Polls.Create", &pb.CreatePollRequest{
+							ConversationId: d.conv.ref.ID,
+							Question:       "where?",
+							Options:        []string{"here", "there"},
+						})
 					}
 					break
 				}

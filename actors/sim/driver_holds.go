@@ -25,7 +25,12 @@ func (d *driver) planHold() {
 	first, second := d.planStaff()
 	d.planOwn(entity.UserCaller(first.Tenant, "uma", "phone"), &pb.ConnectDeviceRequest{})
 	d.pause()
-	id := d.planOpenCase(first, &pb.OpenCaseRequest{Kind: pb.Case_LEGAL, UserId: "uma", Text: "order", DueAt: d.w.core.Now().Add(100 * 24 * time.Hour).UnixMilli()})
+	id := d.planOpenCase(first, &pb.OpenCaseRequest{
+		Kind:   pb.Case_LEGAL,
+		UserId: "uma",
+		Text:   "order",
+		DueAt:  d.w.core.Now().Add(100 * 24 * time.Hour).UnixMilli(),
+	})
 	approve := func(outcome pb.CaseDecision_Outcome) {
 		d.planDecision(first, id, &pb.CaseDecision{Outcome: outcome, Statement: "ordered"})
 		d.planOwn(second, &pb.ClaimCaseRequest{CaseId: id})

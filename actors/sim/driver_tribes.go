@@ -46,7 +46,8 @@ func (d *driver) planPosts() {
 	if !d.choose(d.targetsFor("Posts.")) {
 		return
 	}
-	id, all := d.conv.ref.ID, d.shuffledUsers()
+	id := d.conv.ref.ID
+	all := d.shuffledUsers()
 	if owner := d.conv.page.owner; owner != "" {
 		all = append([]string{owner}, slices.DeleteFunc(all, func(user string) bool { return user == owner })...)
 	}
@@ -91,7 +92,8 @@ func (d *driver) planComments() {
 	if post == 0 {
 		return
 	}
-	t, all := d.conv, d.shuffledUsers()
+	t := d.conv
+	all := d.shuffledUsers()
 	id := t.ref.ID
 	thread := entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, post)
 	const firstComment = 2 // The first event opens the thread.
@@ -121,7 +123,15 @@ func (d *driver) planComments() {
 	case 1:
 		d.planOneOf(all[0], &pb.BlockRequest{UserId: all[1]}, &pb.LeaveRequest{ConversationId: id})
 	case 2:
-		d.planOneOf(t.messages[post].by, &pb.ChangePostRequest{ConversationId: id, Seq: post, Readers: d.readers(d.w.rng.IntN(len(pb.Readers_Kind_name)), all[0])}, &pb.RevokeRequest{ConversationId: id, Seq: post})
+		d.planOneOf(
+			t.messages[post].by,
+			&pb.ChangePostRequest{
+				ConversationId: id,
+				Seq:            post,
+				Readers:        d.readers(d.w.rng.IntN(len(pb.Readers_Kind_name)), all[0]),
+			},
+			&pb.RevokeRequest{ConversationId: id, Seq: post},
+		)
 	default:
 		d.planOneOf(owner,
 			&pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_Visibility(1 + d.w.rng.IntN(3))},
@@ -155,8 +165,10 @@ func (d *driver) planTribeAdmin() {
 	if !d.choose(d.targetsFor("Tribes.")) {
 		return
 	}
-	t, other := d.conv, d.pick(userIDs...)
-	id, owner := t.ref.ID, t.owner()
+	t := d.conv
+	other := d.pick(userIDs...)
+	id := t.ref.ID
+	owner := t.owner()
 	d.planOneOf(owner, &pb.RestoreTribeRequest{ConversationId: id}, &pb.UnbanRequest{ConversationId: id, UserId: other})
 	d.plan(d.pick(owner, other), "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{RequestId: d.text("request_id"), TribeId: id, Name: "Trips"})
 	group := d.planned[len(d.planned)-1].To.ID
@@ -312,7 +324,11 @@ func (d *driver) writeCanaryReports(who entity.Caller, messages bool) {
 		for _, other := range userIDs {
 			d.submit(who, "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, UserId: other, Reason: pb.Case_OTHER, Text: canary})
 			if messages {
-				d.submit(t.callerFor(other), "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, Seq: d.w.check.oracle.logs[t.ref], Reason: pb.Case_OTHER})
+				d.submit(t.callerFor(other), "Reports.Send", &pb.SendReportRequest{
+					ConversationId: t.ref.ID,
+					Seq:            d.w.check.oracle.logs[t.ref],
+					Reason:         pb.Case_OTHER,
+				})
 			}
 		}
 	}

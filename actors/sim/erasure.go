@@ -94,7 +94,11 @@ func (d *driver) writeCanary(who entity.Caller, messages bool) {
 	text := pb.TextContent(canary)
 	name := canary
 	d.submit(who, "Devices.Connect", &pb.ConnectDeviceRequest{Model: canary, IssuedAt: d.w.core.Now().Unix(), PhoneNumber: firstNumber})
-	d.submit(who, "Logins.StoreCredential", &pb.StoreCredentialRequest{Proved: &pb.VerifiedProof{Credential: &pb.Credential{Method: pb.Credential_MAIL, Name: "+" + who.User, Label: canary}}})
+	d.submit(who, "Logins.StoreCredential", &pb.StoreCredentialRequest{
+		Proved: &pb.VerifiedProof{
+			Credential: &pb.Credential{Method: pb.Credential_MAIL, Name: "+" + who.User, Label: canary},
+		},
+	})
 	d.submit(who, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &name})
 	d.submit(who, "Accessories.Pair", &pb.PairAccessoryRequest{Fingerprint: []byte(canary + canary), Name: canary})
 	d.submit(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "encounters", Version: 1})

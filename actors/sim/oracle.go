@@ -130,7 +130,12 @@ func (o *oracle) conversation(ref entity.Ref) *conversationModel {
 			clears:    map[string]clearModel{},
 			reactions: map[uint64]map[string]reaction{}, pins: map[uint64]uint64{}, copies: map[uint64]forwardSource{},
 			questions: map[uint64]*question{}, encryption: encryptionModel{acked: map[string]uint64{}},
-			rights: newRightsModel(), timers: newTimersModel(), direct: newDirectModel(), page: newPageModel(), privacy: newPrivacyModel(), liveLocations: map[uint64]*liveLocation{},
+			rights:        newRightsModel(),
+			timers:        newTimersModel(),
+			direct:        newDirectModel(),
+			page:          newPageModel(),
+			privacy:       newPrivacyModel(),
+			liveLocations: map[uint64]*liveLocation{},
 		}
 		o.conversations[ref] = t
 	}
@@ -220,7 +225,9 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 		t.markRead(e.By, e.Seq)
 		t.recordParticipation(e.By)
 	case *pb.MessageEdited:
-		t.edits[e.Seq], t.messages[b.Seq].edited = b.Seq, e.Seq // observeCall has already recorded the new content.
+		// observeCall has already recorded the new content.
+		t.edits[e.Seq] = b.Seq
+		t.messages[b.Seq].edited = e.Seq
 	case *pb.MessageRevoked:
 		t.messages[b.Seq].content = nil
 		t.messages[b.Seq].deletedByAll = t.messages[b.Seq].deletedByAll || t.clearedByAll(b.Seq)

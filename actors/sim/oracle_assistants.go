@@ -61,8 +61,15 @@ func (d *driver) planQuestion() {
 		in = id
 		first = d.ownCall(userCaller(d.conv.ref.Tenant, owner), &pb.InviteRequest{ConversationId: id, UserIds: []string{assistant}})
 	}
-	d.planned = append(d.planned, first, d.ownCall(who, &pb.GiveConsentRequest{Purpose: d.pick("assistants", "assistants", "improve_assistants"), Version: 1}), nil,
-		d.ownCall(who, &pb.GrantRequest{Assistant: assistant, Scope: pb.Grant_CONVERSATION, ConversationId: cmp.Or(d.viaConversationID(), in), Seconds: ttlSeconds[d.w.rng.IntN(len(ttlSeconds))]}))
+	d.planned = append(d.planned, first,
+		d.ownCall(who, &pb.GiveConsentRequest{Purpose: d.pick("assistants", "assistants", "improve_assistants"), Version: 1}),
+		nil,
+		d.ownCall(who, &pb.GrantRequest{
+			Assistant:      assistant,
+			Scope:          pb.Grant_CONVERSATION,
+			ConversationId: cmp.Or(d.viaConversationID(), in),
+			Seconds:        ttlSeconds[d.w.rng.IntN(len(ttlSeconds))],
+		}))
 	for range 1 + d.w.rng.IntN(2) {
 		asks := pb.TextContent(d.newChunk())
 		asks.GetText().Entities = []*pb.TextEntity{{Type: "mention", Length: 1, Value: assistant}}
@@ -101,7 +108,11 @@ func (d *driver) planAnswer() {
 }
 
 func (d *driver) settleCall(a usageRecord, text string) *entity.Call {
-	return d.ownCall(a.asker, &pb.RecordOutcomeRequest{Use: a.use, Outcome: &pb.AssistantUse{Ending: pb.Generated_COMPLETE}, Texts: &pb.UseTexts{Question: text, Answer: text}})
+	return d.ownCall(a.asker, &pb.RecordOutcomeRequest{
+		Use:     a.use,
+		Outcome: &pb.AssistantUse{Ending: pb.Generated_COMPLETE},
+		Texts:   &pb.UseTexts{Question: text, Answer: text},
+	})
 }
 
 // planAnswerAttempt plans the consumer's calls for one attempt, interleaved with user actions.
@@ -141,7 +152,8 @@ func (d *driver) planAnswerAttempt(seq uint64, q *question) {
 
 // planDuringAnswer plans a random user action while an answer is streaming.
 func (d *driver) planDuringAnswer(asker entity.Caller, seq uint64) {
-	id, other := d.conv.ref.ID, d.caller(false)
+	id := d.conv.ref.ID
+	other := d.caller(false)
 	calls := []*entity.Call{
 		d.ownCall(asker, &pb.StopAnswerRequest{ConversationId: id, Question: seq}),
 		d.ownCall(other, &pb.StopAnswerRequest{ConversationId: id, Question: seq}),
@@ -166,7 +178,8 @@ func (d *driver) planModelRead() {
 		return
 	}
 	id := d.conv.ref.ID
-	d.planned = append(d.planned, d.ownCall(d.caller(false), &pb.ReadPassagesRequest{ConversationId: id, ForAll: d.oneIn(4), Comments: d.conv.hasPosts() && d.oneIn(2)}),
+	d.planned = append(d.planned,
+		d.ownCall(d.caller(false), &pb.ReadPassagesRequest{ConversationId: id, ForAll: d.oneIn(4), Comments: d.conv.hasPosts() && d.oneIn(2)}),
 		d.ownCall(d.caller(d.oneIn(2)), &pb.ReadPassagesRequest{ConversationId: id, Seqs: []uint64{d.seq(), d.seq(), d.seq(), d.conv.lastMarked("")}}))
 }
 
@@ -204,7 +217,8 @@ func (o *oracle) recordAssistantCall(c *entity.Call, reply proto.Message) {
 		switch q := o.conversation(c.To).questions[req.Question]; {
 		case reply.(*pb.WriteAnswerResponse).Over:
 		case q.ended || req.Attempt != q.attempt:
-			o.w.fail("%s: attempt %d has written to the answer to %d, which is at attempt %d; it has ended: %v", c.To, req.Attempt, req.Question, q.attempt, q.ended)
+			o.w.fail("%s: attempt %d has written to the answer to %d, which is at attempt %d; it has ended: %v",
+				c.To, req.Attempt, req.Question, q.attempt, q.ended)
 		case req.Offset == utf16Len(q.text):
 			q.text += req.Text
 		}

@@ -64,7 +64,8 @@ func (o *oracle) observeSides(ref entity.Ref, j *host.Job, env entity.Env, out *
 		}
 	case *pb.SetDirectBlockedRequest:
 		return func() { o.recordBlock(o.conversation(ref), me, req) }
-	case *pb.AcceptDirectRequest, *pb.ReactRequest, *pb.PinRequest, *pb.UnpinRequest, *pb.PollVoteRequest, *pb.RevokeRequest, *pb.SetAutoDeleteRequest, *pb.SetProtectedRequest, *pb.JoinCallRequest:
+	case *pb.AcceptDirectRequest, *pb.ReactRequest, *pb.PinRequest, *pb.UnpinRequest, *pb.PollVoteRequest,
+		*pb.RevokeRequest, *pb.SetAutoDeleteRequest, *pb.SetProtectedRequest, *pb.JoinCallRequest:
 		return func() { o.conversation(ref).recordParticipation(me) }
 	case *pb.CloseForMinorRequest:
 		if out.Reply.(*pb.CloseForMinorResponse).Closed {

@@ -108,7 +108,11 @@ func (d *driver) compareEncounters() {
 // planAccessories plans calls that rename a user's accessories and pair a new one.
 func (d *driver) planAccessories() {
 	who := d.signInCaller(d.pick(userIDs...))
-	reply, _ := d.w.reg.Query(d.w.check.durable, d.ownCall(who, &pb.ListAccessoriesRequest{}), d.w.check.queryEnv(who.Ref())).Reply.(*pb.ListAccessoriesResponse)
+	reply, _ := d.w.reg.Query(
+		d.w.check.durable,
+		d.ownCall(who, &pb.ListAccessoriesRequest{}),
+		d.w.check.queryEnv(who.Ref()),
+	).Reply.(*pb.ListAccessoriesResponse)
 	for _, a := range reply.GetAccessories() {
 		d.planned = append(d.planned, d.ownCall(who, &pb.RenameAccessoryRequest{Id: a.Id, Name: d.pick("badge", "watch")}))
 	}

@@ -312,7 +312,9 @@ func (d *driver) isReferenced(ref string) bool {
 			return false
 		}
 		table, _ := d.w.reg.TableOf([]byte(key))
-		return table == "ScheduledMessage" || table == "Profile" || table == "OwnStickerPack" || table == "Conversation" || table == "Tribe" || table == "AlbumEntry" || table == "VaultItem" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
+		return table == "ScheduledMessage" || table == "Profile" || table == "OwnStickerPack" ||
+			table == "Conversation" || table == "Tribe" || table == "AlbumEntry" || table == "VaultItem" ||
+			table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
 	})
 }
 

@@ -89,8 +89,10 @@ func (t *conversationModel) recordMeetupCall(c *entity.Call, reply proto.Message
 		}
 	case *pb.ChangeMeetupRequest:
 		g := all[req.Seq]
-		g.seats, g.guests = *cmp.Or(req.Seats, &g.seats), *cmp.Or(req.Guests, &g.guests)
-		g.title, g.description = *cmp.Or(req.Title, &g.title), *cmp.Or(req.Description, &g.description)
+		g.seats = *cmp.Or(req.Seats, &g.seats)
+		g.guests = *cmp.Or(req.Guests, &g.guests)
+		g.title = *cmp.Or(req.Title, &g.title)
+		g.description = *cmp.Or(req.Description, &g.description)
 		t.messages[req.Seq].content = &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{
 			Text:     strings.TrimSpace(g.title + "\n" + g.description),
 			Entities: []*pb.TextEntity{{Type: "meetup", Length: uint32(len(utf16.Encode([]rune(g.title))))}},
@@ -222,7 +224,8 @@ func (o *oracle) checkMeetups(who entity.Caller, items ...*pb.MeetupItem) string
 		if !t.mayReadPost(who.User, item.Seq) {
 			return fmt.Sprintf("it has meetup %d, which they may not read", item.Seq)
 		}
-		g, organises := t.posts.meetups[item.Seq], t.messages[item.Seq].by == who.User && t.isMember(who.User)
+		g := t.posts.meetups[item.Seq]
+		organises := t.messages[item.Seq].by == who.User && t.isMember(who.User)
 		switch own := g.find(item.Date, who.User); {
 		case g.over[item.Date] || t.dissolved != 0:
 		case item.Address != "" && !organises && (own == nil || own.waitlisted):
@@ -285,7 +288,9 @@ func (d *driver) planRSVPs() {
 		return
 	}
 	t := d.conv
-	id, seq, all := t.ref.ID, t.meetupNeedingRSVPs(), d.shuffledUsers()
+	id := t.ref.ID
+	seq := t.meetupNeedingRSVPs()
+	all := d.shuffledUsers()
 	t.posts.meetups[seq].rsvpRounds++
 	for _, user := range all {
 		if !t.isMember(user) {

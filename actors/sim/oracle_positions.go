@@ -8,7 +8,8 @@ import (
 
 // connect simulates a device that connects and has received some logs up to random positions.
 func (d *driver) connect() {
-	w, owner := d.w, d.randomDeviceOwner()
+	w := d.w
+	owner := d.randomDeviceOwner()
 	heard := map[entity.Ref]uint64{}
 	for _, t := range d.conversations() {
 		if t.ref.Tenant == owner.Tenant && d.oneIn(3) {

@@ -107,13 +107,16 @@ func (o *oracle) recordPostCall(c *entity.Call, reply proto.Message) {
 	}
 	switch req := c.Req.(type) {
 	case *pb.CreateTribeRequest:
-		forum().tribe, forum().name, forum().visibility = true, req.Name, cmp.Or(req.Visibility, pb.Conversation_HIDDEN)
+		forum().tribe = true
+		forum().name = req.Name
+		forum().visibility = cmp.Or(req.Visibility, pb.Conversation_HIDDEN)
 	case *pb.ChangeTribeRequest:
 		forum().visibility = cmp.Or(req.Visibility, forum().visibility)
 	case *pb.CreateTribeGroupRequest:
 		forum().parent = o.conversation(entity.Conversation(c.To.Tenant, req.TribeId))
 	case *pb.OpenThreadRequest:
-		forum().parent, forum().post = o.conversation(entity.Conversation(c.To.Tenant, req.ConversationId)), req.Seq
+		forum().parent = o.conversation(entity.Conversation(c.To.Tenant, req.ConversationId))
+		forum().post = req.Seq
 	case *pb.SendRequest:
 		address(reply.(*pb.SendResponse).Seq, req.Readers)
 	case *pb.CreatePollRequest:
@@ -214,7 +217,10 @@ func (t *conversationModel) mayReadPost(user string, seq uint64) bool {
 	if !t.hasPosts() || !t.exists(seq) {
 		return false
 	}
-	o, tenant, author, kind := t.oracle, t.ref.Tenant, t.messages[seq].by, t.audienceKind(seq)
+	o := t.oracle
+	tenant := t.ref.Tenant
+	author := t.messages[seq].by
+	kind := t.audienceKind(seq)
 	switch {
 	case author == user:
 		return true
@@ -303,7 +309,8 @@ func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
 	case *pb.HistoryRequest:
 		reply, _ := res.Reply.(*pb.HistoryResponse)
 		for seq := range t.messages {
-			if req.Where == nil && !reply.GetMoreBefore() && t.mayRead(user, seq) && !slices.ContainsFunc(reply.GetEvents(), func(e *pb.Event) bool { return e.Seq == seq }) {
+			if req.Where == nil && !reply.GetMoreBefore() && t.mayRead(user, seq) &&
+				!slices.ContainsFunc(reply.GetEvents(), func(e *pb.Event) bool { return e.Seq == seq }) {
 				return fmt.Sprintf("it lacks message %d, which they may read", seq)
 			}
 		}

@@ -63,7 +63,8 @@ func (o *oracle) observeRights(ref entity.Ref, j *host.Job, now time.Time, out *
 		}
 		for _, content := range sent {
 			if t.group && len(out.Events) > 0 && !t.mayWrite(c.Caller.User, content) {
-				o.w.fail("%s: %s has sent %v, although they may not; their restriction is %v", ref, c.Caller.User, content, t.rights.restrictions[c.Caller.User])
+				o.w.fail("%s: %s has sent %v, although they may not; their restriction is %v",
+					ref, c.Caller.User, content, t.rights.restrictions[c.Caller.User])
 			}
 		}
 		t.recordRightsCall(c, out.Reply, now)
@@ -103,7 +104,8 @@ func (t *conversationModel) recordRightsCall(c *entity.Call, reply proto.Message
 		}
 		for _, id := range req.Take {
 			_, had := l.held[req.UserId][id]
-			if resigns := req.UserId == c.Caller.User && t.roles[req.UserId] != pb.Role_OWNER; had && resigns && (!l.held[req.UserId][id] || len(l.roles[id].GetDenies()) > 0) {
+			if resigns := req.UserId == c.Caller.User && t.roles[req.UserId] != pb.Role_OWNER; had && resigns &&
+				(!l.held[req.UserId][id] || len(l.roles[id].GetDenies()) > 0) {
 				l.held[req.UserId][id] = false // The role's denials still apply.
 			} else {
 				delete(l.held[req.UserId], id)
@@ -209,7 +211,11 @@ func (d *driver) planRestriction() {
 	d.plan(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
 	d.pause()
 	d.plan(whom, "Groups.Join", &pb.JoinRequest{ConversationId: id})
-	d.plan(whom, "Groups.SetAttributes", &pb.SetMemberAttributesRequest{ConversationId: id, UserId: whom, Attributes: []*pb.MemberAttribute{{Key: "a", Value: "b"}}})
+	d.plan(whom, "Groups.SetAttributes", &pb.SetMemberAttributesRequest{
+		ConversationId: id,
+		UserId:         whom,
+		Attributes:     []*pb.MemberAttribute{{Key: "a", Value: "b"}},
+	})
 	d.pause()
 	if d.oneIn(2) {
 		d.planCustomRole(owner, whom, rights)

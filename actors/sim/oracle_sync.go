@@ -133,7 +133,8 @@ func (o *oracle) checkSyncPage(c *entity.Call, resp *pb.SyncResponse) string {
 			continue // The events were deleted during the sync, which the next sync reports.
 		}
 		if still && (has == nil || has.through < want.through) {
-			return fmt.Sprintf("the sync has ended, but conversation %d does not reach seq %d, the end of its log at the first page: %+v", id, want.through, has)
+			return fmt.Sprintf("the sync has ended, but conversation %d does not reach seq %d, the end of its log at the first page: %+v",
+				id, want.through, has)
 		}
 	}
 	return ""

@@ -360,7 +360,8 @@ func (o *oracle) checkOverdue(now time.Time) string {
 			return fmt.Sprintf("%s: a scheduled message of %s was due, but is not in the log: %v", ref, l.author, l.what)
 		}
 		for seq, end := range t.timers.expiries {
-			if at := end.at(now.UnixMilli()); t.messages[seq] != nil && at != 0 && at <= now.UnixMilli() && !t.timers.mayBeLate(seq, now.UnixMilli(), o.w.lags) {
+			if at := end.at(now.UnixMilli()); t.messages[seq] != nil && at != 0 && at <= now.UnixMilli() &&
+				!t.timers.mayBeLate(seq, now.UnixMilli(), o.w.lags) {
 				return fmt.Sprintf("%s: message %d should have expired at %d, but still exists", ref, seq, end.at(now.UnixMilli()))
 			}
 		}
@@ -379,7 +380,10 @@ func (o *oracle) readableMarkers() map[string]bool {
 	}
 	all := map[string]bool{}
 	note := func(c *pb.Content) {
-		for _, text := range markerPattern.FindAllString(c.GetText().GetText()+c.GetCustom().GetData()+c.GetImage().GetCaption()+c.GetPost().GetText().GetText(), -1) {
+		for _, text := range markerPattern.FindAllString(
+			c.GetText().GetText()+c.GetCustom().GetData()+c.GetImage().GetCaption()+c.GetPost().GetText().GetText(),
+			-1,
+		) {
 			all[text] = true
 		}
 	}

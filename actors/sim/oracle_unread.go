@@ -17,7 +17,9 @@ import (
 // unread counts the unread messages of a current member, and those that mention them.
 func (t *conversationModel) unread(user string) (unread, mentions uint32) {
 	for seq, s := range t.messages {
-		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil || s.content.GetEncrypted().GetQuiet() || s.content.GetCustom().GetQuiet() || wasAnsweredOrDeclined(s.content) || !t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
+		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil ||
+			s.content.GetEncrypted().GetQuiet() || s.content.GetCustom().GetQuiet() || wasAnsweredOrDeclined(s.content) ||
+			!t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
 			continue
 		}
 		unread++
@@ -30,7 +32,8 @@ func (t *conversationModel) unread(user string) (unread, mentions uint32) {
 
 func (s *messageModel) mentions(user string) bool {
 	for _, part := range s.content.GetText().GetEntities() {
-		if part.Type == "mention_all" && s.mayMentionAll || part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.mentionable, user) {
+		if part.Type == "mention_all" && s.mayMentionAll ||
+			part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.mentionable, user) {
 			return true
 		}
 	}
@@ -215,7 +218,8 @@ func (o *oracle) checkReaders(c *entity.Call, resp *pb.ReadersResponse) string {
 		if t.direct.people == nil && o.blocked[entity.User(c.Caller.Tenant, user)][c.Caller.User] {
 			continue // A group does not name a reader who has blocked the author.
 		}
-		if t.isMember(user) && !listed[user] && t.direct.waits != user && t.read[user] >= seq && t.joinedAt[user] < seq && !o.resharing[tenantUser{c.Caller.Tenant, user}] && !t.privacy.discreet[user] {
+		if t.isMember(user) && !listed[user] && t.direct.waits != user && t.read[user] >= seq &&
+			t.joinedAt[user] < seq && !o.resharing[tenantUser{c.Caller.Tenant, user}] && !t.privacy.discreet[user] {
 			return user + " has read the message, but is not listed"
 		}
 	}

@@ -170,8 +170,13 @@ func NewServer(reg *entity.Registry) *Server {
 	}
 	s := &Server{
 		reg: reg, memories: map[entity.Ref]*entity.Memory{}, limited: limitedUsers{},
-		externalReplies: map[*entity.Method]proto.Message{}, now: scriptEpoch, policy: &pol, tenant: 1, names: map[string]string{}, known: map[entity.Tenant][]string{},
-		print: printer{conversations: map[uint64]string{}, tokens: map[string]string{}, users: map[uint64]string{}, start: scriptEpoch},
+		externalReplies: map[*entity.Method]proto.Message{},
+		now:             scriptEpoch,
+		policy:          &pol,
+		tenant:          1,
+		names:           map[string]string{},
+		known:           map[entity.Tenant][]string{},
+		print:           printer{conversations: map[uint64]string{}, tokens: map[string]string{}, users: map[uint64]string{}, start: scriptEpoch},
 	}
 	s.network.server = s
 	s.stores = []*store{{network: &s.network, rows: NewModel(), to: entity.Shards, lastWrites: map[entity.Ref]uint64{}}}
@@ -480,7 +485,16 @@ func (s *Server) registerUser(user string) {
 }
 
 func (s *Server) env() entity.Env {
-	return entity.Env{Now: s.now, SystemTime: s.now.Add(s.Ahead), RestoredAt: s.Restored, Policy: s.policy, Incarnation: uint64(1 + s.Restored), Answers: s.answers, Online: s.Online, Rooms: s.Occupants}
+	return entity.Env{
+		Now:         s.now,
+		SystemTime:  s.now.Add(s.Ahead),
+		RestoredAt:  s.Restored,
+		Policy:      s.policy,
+		Incarnation: uint64(1 + s.Restored),
+		Answers:     s.answers,
+		Online:      s.Online,
+		Rooms:       s.Occupants,
+	}
 }
 
 // Call runs a call, makes it durable and delivers its tells.

@@ -301,7 +301,8 @@ var soakActions = []soakAction{
 func (t *soakRun) randomAction() {
 	rng := t.world.rng
 	p := t.conversations[rng.IntN(len(t.conversations))]
-	user, about := p.members[rng.IntN(len(p.members))], t.pickRecentMessage(p)
+	user := p.members[rng.IntN(len(p.members))]
+	about := t.pickRecentMessage(p)
 	if about.by == "" {
 		t.send(p, user)
 		return

@@ -68,7 +68,10 @@ func TestShardedServer_ChecksRoundTrips(t *testing.T) {
 		{"Together in a loop", loop, 2, func(v entity.Viewer) { twice(func(id uint64) { entity.Together(v, func() { askSum(v, id) }) }) }},
 		{"a loop in a branch", loop, 2, func(v entity.Viewer) { entity.Together(v, func() { twice(func(id uint64) { askSum(v, id) }) }) }},
 		{"a loop on another store", `asks in a loop.*\n\S*entitytest/feature.go:\d+ `, 3, func(v entity.Viewer) {
-			entity.AskOptional[*entitytest.LookResponse](v, &entitytest.LookRequest{CounterId: 2, Acts: []*entitytest.Act{entitytest.Ask(3), entitytest.Ask(4)}})
+			entity.AskOptional[*entitytest.LookResponse](v, &entitytest.LookRequest{
+				CounterId: 2,
+				Acts:      []*entitytest.Act{entitytest.Ask(3), entitytest.Ask(4)},
+			})
 		}},
 	}
 	var handler func(entity.Viewer)

@@ -122,7 +122,9 @@ func populatedNode(t *testing.T) *deletionNode {
 	n.open()
 	all := append([]entity.Tenant{deletedTenant, busyTenant}, idleTenants...)
 	for _, tenant := range all {
-		n.callRegistry("Tenants.Create", &pb.CreateTenantRequest{Tenant: &pb.StoredTenant{Number: uint32(tenant), Name: fmt.Sprint(tenant), Org: fmt.Sprint(tenant)}}, func() {})
+		n.callRegistry("Tenants.Create", &pb.CreateTenantRequest{
+			Tenant: &pb.StoredTenant{Number: uint32(tenant), Name: fmt.Sprint(tenant), Org: fmt.Sprint(tenant)},
+		}, func() {})
 		n.drain()
 		n.call(tenant, "ann", "Groups.Create", &pb.CreateGroupRequest{RequestId: "g", Name: "group", JoinRule: pb.JoinRule_OPEN}, func(reply proto.Message) {
 			n.groups[tenant] = reply.(*pb.CreateGroupResponse).ConversationId
@@ -176,7 +178,9 @@ func (n *deletionNode) afterPowerCut(seed uint64) *deletionNode {
 }
 
 func (n *deletionNode) open() {
-	n.db, n.index, n.served = n.openStore(n.disk), n.openStore(n.indexDisk), new(tenancy.Registry)
+	n.db = n.openStore(n.disk)
+	n.index = n.openStore(n.indexDisk)
+	n.served = new(tenancy.Registry)
 	cfg := n.config(n.db)
 	cfg.Served = n.served
 	cfg.LoadStoredTenants = n.followRegistry
@@ -194,7 +198,15 @@ func (n *deletionNode) openStore(disk *vfs.MemFS) *storage.DB {
 			n.atSync()
 		}
 	})
-	db, err := storage.Open(storage.Config{FS: fs, Dir: "db", Keys: diskKeys, MemTableBytes: 1 << 20, CacheBytes: 1 << 20, Logger: slog.New(slog.DiscardHandler), Fatal: n.fatal})
+	db, err := storage.Open(storage.Config{
+		FS:            fs,
+		Dir:           "db",
+		Keys:          diskKeys,
+		MemTableBytes: 1 << 20,
+		CacheBytes:    1 << 20,
+		Logger:        slog.New(slog.DiscardHandler),
+		Fatal:         n.fatal,
+	})
 	n.must(err)
 	return db
 }
@@ -272,7 +284,11 @@ func (n *deletionNode) requestDeletion() {
 func (n *deletionNode) randomID() string { return fmt.Sprint("r", n.rng.Uint64()) }
 
 func (n *deletionNode) send(t entity.Tenant) {
-	n.call(t, "ann", "Messages.Send", &pb.SendRequest{RequestId: n.randomID(), ConversationId: n.groups[t], Content: pb.TextContent("hello")}, func(reply proto.Message) {
+	n.call(t, "ann", "Messages.Send", &pb.SendRequest{
+		RequestId:      n.randomID(),
+		ConversationId: n.groups[t],
+		Content:        pb.TextContent("hello"),
+	}, func(reply proto.Message) {
 		if t == busyTenant {
 			n.acked = append(n.acked, reply.(*pb.SendResponse).Seq)
 		}
@@ -281,7 +297,12 @@ func (n *deletionNode) send(t entity.Tenant) {
 
 func (n *deletionNode) schedule(t entity.Tenant, in time.Duration) {
 	at := n.core.Now().Add(in).UnixMilli()
-	n.call(t, "ann", "Timers.Schedule", &pb.ScheduleRequest{RequestId: n.randomID(), ConversationId: n.groups[t], Content: pb.TextContent("later"), At: at}, nil)
+	n.call(t, "ann", "Timers.Schedule", &pb.ScheduleRequest{
+		RequestId:      n.randomID(),
+		ConversationId: n.groups[t],
+		Content:        pb.TextContent("later"),
+		At:             at,
+	}, nil)
 }
 
 // deleteUnderLoad runs calls, tells, timers and commits in random order until the tenant is deleted. It calls
@@ -405,7 +426,10 @@ func (n *deletionNode) finishAndCheck() {
 		n.fail("the idle tenants have %d rows, want %d", len(idle), len(n.idleRows))
 	}
 	for _, seq := range n.acked {
-		if e, err := n.reg.EventAt(n.db, entity.JournalEntry{Ref: entity.Conversation(busyTenant, n.groups[busyTenant]), Seq: seq}, n.core.Policy(busyTenant)); e == nil {
+		if e, err := n.reg.EventAt(n.db, entity.JournalEntry{
+			Ref: entity.Conversation(busyTenant, n.groups[busyTenant]),
+			Seq: seq,
+		}, n.core.Policy(busyTenant)); e == nil {
 			n.fail("another tenant lost message %d (%v)", seq, err)
 		}
 	}

@@ -148,7 +148,9 @@ func (m *Meter) advanceDay(now time.Time) {
 func (m *Meter) advanceMinute(now time.Time) {
 	switch minute := now.Unix() / 60; {
 	case minute == m.minute+1:
-		m.minute, m.thisMinute, m.lastMinute = minute, 0, m.thisMinute
+		m.minute = minute
+		m.lastMinute = m.thisMinute
+		m.thisMinute = 0
 	case minute > m.minute:
 		m.minute = minute
 		m.thisMinute = 0

@@ -177,14 +177,23 @@ func (r *Registry) Update(changed []*Tenant, removed []entity.Tenant) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	old := r.load()
-	s := &snapshot{version: old.version + 1, byNumber: maps.Clone(old.byNumber), byName: maps.Clone(old.byName), byAppKey: maps.Clone(old.byAppKey), all: slices.Clone(old.all)}
+	s := &snapshot{
+		version:  old.version + 1,
+		byNumber: maps.Clone(old.byNumber),
+		byName:   maps.Clone(old.byName),
+		byAppKey: maps.Clone(old.byAppKey),
+		all:      slices.Clone(old.all),
+	}
 	for _, number := range removed {
 		s.remove(number)
 	}
 	for _, t := range slices.SortedStableFunc(slices.Values(changed), compare) {
 		r.inherit(t, s.remove(t.Number))
 		at, _ := slices.BinarySearchFunc(s.all, t, compare)
-		t.version, s.byNumber[t.Number], s.byName[t.Name], s.all = s.version, t, t, slices.Insert(s.all, at, t)
+		t.version = s.version
+		s.byNumber[t.Number] = t
+		s.byName[t.Name] = t
+		s.all = slices.Insert(s.all, at, t)
 		if t.Org != "" {
 			s.byAppKey[appKey{t.Org, t.App}] = t
 		}

@@ -243,7 +243,9 @@ func classOf(r rune) charClass {
 		return separator
 	case r >= 0x0E00 && unicode.IsDigit(r):
 		return alphanumeric
-	case r == 'ー' || r == 'ｰ' || r >= 0x0E00 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar):
+	case r == 'ー' || r == 'ｰ' ||
+		r >= 0x0E00 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul,
+			unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar):
 		return unspaced
 	}
 	return alphanumeric

@@ -8,8 +8,12 @@ import (
 func TestTopics_DetectsQuestionsAndTimes(t *testing.T) {
 	for text, want := range map[string]Traits{
 		"Who has the key?": {IsQuestion: true}, "谁有钥匙？": {IsQuestion: true}, "really?": {}, "look at this https://example.com/a?b=10:30": {},
-		"at 18:30": {MentionsTime: true}, "7pm.": {MentionsTime: true}, "On Friday": {MentionsTime: true}, "Придёшь в субботу?": {true, true}, "下午3点见": {MentionsTime: true},
-		"我们明天见": {MentionsTime: true}, "we won 3:1": {}, "2 amps": {}, "1:1000": {}, "": {},
+		"at 18:30":           {MentionsTime: true},
+		"7pm.":               {MentionsTime: true},
+		"On Friday":          {MentionsTime: true},
+		"Придёшь в субботу?": {true, true},
+		"下午3点见":              {MentionsTime: true},
+		"我们明天见":              {MentionsTime: true}, "we won 3:1": {}, "2 amps": {}, "1:1000": {}, "": {},
 	} {
 		if got := new(Topics).Add(text); got != want {
 			t.Errorf("Add(%q) = %+v, want %+v", text, got, want)

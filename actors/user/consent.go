@@ -12,7 +12,8 @@ import (
 var Consents = entity.TableBy[pb.ConsentKey]()
 
 // ImportContacts is the consent purpose for storing a user's address book.
-var ImportContacts = policy.NewPurpose("contacts", 1, "to find which of your contacts have an account, notify you when others join, and suggest whom to invite using anonymous counts")
+var ImportContacts = policy.NewPurpose("contacts", 1,
+	"to find which of your contacts have an account, notify you when others join, and suggest whom to invite using anonymous counts")
 
 // Terms is the purpose name under which the ledger records acceptance of the terms of service.
 const Terms = "terms"

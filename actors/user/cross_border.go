@@ -15,7 +15,8 @@ var (
 		About:    "requires a user's separate consent before they use a data processor outside the server's region. It has no effect unless the region is set."})
 
 	// CrossBorder is the consent purpose for sending data to processors outside the server's region.
-	CrossBorder = policy.NewPurpose("cross_border", 1, "to provide the features you turn on through services outside this server’s region", AskCrossBorder, hasTransfers{})
+	CrossBorder = policy.NewPurpose("cross_border", 1,
+		"to provide the features you turn on through services outside this server’s region", AskCrossBorder, hasTransfers{})
 )
 
 // hasTransfers is the requirement that the tenant has a processor outside the server's region.

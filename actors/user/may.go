@@ -180,7 +180,8 @@ func AudienceOf(v entity.Viewer, act pb.PrivacyAction) pb.Audience {
 
 func audienceOf(v entity.Viewer, act pb.PrivacyAction, rule *pb.PrivacyRule) (pb.Audience, pb.Reason) {
 	if usesAvatarRule(act, rule) {
-		act, rule = pb.PrivacyAction_SEE_PROFILE, ruleFor(v, pb.PrivacyAction_SEE_PROFILE)
+		act = pb.PrivacyAction_SEE_PROFILE
+		rule = ruleFor(v, pb.PrivacyAction_SEE_PROFILE)
 	}
 	audience := rule.GetAudience()
 	chosen := rule.GetAudience() != pb.Audience_AUDIENCE_UNSPECIFIED
@@ -251,7 +252,8 @@ func inAudience(v entity.Viewer, other Requester, audience pb.Audience) bool {
 		return true
 	}
 	f, ok := Friends.Get(v, pb.FriendKey{User: other.Number})
-	return ok && f.UserId == other.User && !(other.IgnoreAutoAccepted && f.ByRule) || audience <= pb.Audience_CONTACTS && (contact(v, other.Caller) != nil || isGuardian(v, other.Caller))
+	return ok && f.UserId == other.User && !(other.IgnoreAutoAccepted && f.ByRule) ||
+		audience <= pb.Audience_CONTACTS && (contact(v, other.Caller) != nil || isGuardian(v, other.Caller))
 }
 
 // IsClose reports whether the user has explicitly chosen other as a friend, contact or guardian, and has

@@ -136,7 +136,11 @@ func (k *Keyring) Rewrap(ctx context.Context, holders Holders) error {
 	if err != nil {
 		return err
 	}
-	return k.update(func(s *state) { s.root, s.sharing, s.keys = root, shared, withNewKey(s.keys) })
+	return k.update(func(s *state) {
+		s.root = root
+		s.sharing = shared
+		s.keys = withNewKey(s.keys)
+	})
 }
 
 // Repair rewrites the keyring if one of its copies is missing, invalid or outdated.

@@ -21,7 +21,10 @@ func TestMirror_ReplacesObjectsAcrossDisks(t *testing.T) {
 	for _, from := range froms {
 		to := t.TempDir()
 		for dir, content := range map[string]string{from: "whole", to: "ha"} {
-			if err := errors.Join(os.MkdirAll(filepath.Join(dir, "1", "aaa"), 0o700), os.WriteFile(filepath.Join(dir, file), []byte(content), 0o600)); err != nil {
+			if err := errors.Join(
+				os.MkdirAll(filepath.Join(dir, "1", "aaa"), 0o700),
+				os.WriteFile(filepath.Join(dir, file), []byte(content), 0o600),
+			); err != nil {
 				t.Fatal(err)
 			}
 		}

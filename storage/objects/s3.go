@@ -145,7 +145,8 @@ func readSecret(path string) (string, error) {
 	case !info.Mode().IsRegular() || info.Size() > maxSecretBytes:
 		return "", errors.New("not a regular file, or too large to be a key")
 	case info.Mode().Perm()&0o077 != 0:
-		return "", fmt.Errorf("other users have access to the file (mode %04o); replace the key, or run `chmod 600` if you are sure that it was not exposed", info.Mode().Perm())
+		return "", fmt.Errorf("other users have access to the file (mode %04o); replace the key, or run `chmod 600` if you are sure that it was not exposed",
+			info.Mode().Perm())
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {

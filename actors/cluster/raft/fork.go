@@ -35,7 +35,10 @@ func (m *Member) fork() error {
 	if m.ended {
 		return nil
 	}
-	m.cfg.Group, m.cfg.Applied, m.cfg.Voters, m.cfg.Learners = machine.Group(), m.status.Applied, machine.Voters(), nil
+	m.cfg.Group = machine.Group()
+	m.cfg.Applied = m.status.Applied
+	m.cfg.Voters = machine.Voters()
+	m.cfg.Learners = nil
 	m.toWrite = nil
 	m.toApply = nil
 	m.deferred = nil

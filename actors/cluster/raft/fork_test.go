@@ -108,7 +108,8 @@ func TestFork_GroupsShareOnlyEarlierEntries(t *testing.T) {
 		for i, m := range f.machines {
 			for at, e := range m.entries[:forkAt()+entries] {
 				shared := same(e, f.machines[0].entries[at])
-				if !same(e, f.machines[i/3*3].entries[at]) || at <= forkAt() && !shared || i >= 3 && at > forkAt() && shared && len(e.Data) > 0 && string(e.Data) != "fork" {
+				if !same(e, f.machines[i/3*3].entries[at]) || at <= forkAt() && !shared ||
+					i >= 3 && at > forkAt() && shared && len(e.Data) > 0 && string(e.Data) != "fork" {
 					t.Fatalf("seed %d: member %d has applied %+v, and the fork is at %d", seed, m.id, e, forkAt()+1)
 				}
 			}

@@ -120,7 +120,8 @@ func (b *counterMachine) Sync() error { return b.n.DB.Sync() }
 
 func (b *counterMachine) changed() {
 	if s := b.n.Member.Status(); s.Leading && s.Term != b.term {
-		b.term, b.leader = s.Term, b
+		b.term = s.Term
+		b.leader = b
 		b.clerks++
 		(&proposer{counterMachine: b, author: b.clerks, term: s.Term, number: b.Count}).work()
 	}
@@ -132,7 +133,8 @@ func (b *counterMachine) read() {
 	if !b.open {
 		return
 	}
-	want, answer := b.acked, b.once()
+	want := b.acked
+	answer := b.once()
 	b.n.Member.ReadIndex(func(sure bool) {
 		answer()
 		if sure && b.n.Running() {

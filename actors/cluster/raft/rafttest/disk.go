@@ -65,7 +65,8 @@ func (d *Disk) cut(db *storage.DB, rng *rand.Rand) (left *Disk, err error) {
 	if d.syncing {
 		return d.torn(rng)
 	}
-	left, d.atSync = d.clone(), func() { left, err = d.torn(rng) }
+	left = d.clone()
+	d.atSync = func() { left, err = d.torn(rng) }
 	failed := db.Sync()
 	d.atSync = nil
 	return left, errors.Join(err, failed)

@@ -195,7 +195,9 @@ func (w *Sim) loseDisk(n *Node) {
 		s.retired = true
 		return
 	}
-	s.rows, s.log, s.promised = w.first.clone(), NewDisk(), 0
+	s.rows = w.first.clone()
+	s.log = NewDisk()
+	s.promised = 0
 	w.After(w.Latency(), func() { w.start(s) })
 }
 
@@ -238,7 +240,9 @@ func (w *Sim) manageMembers() {
 	for _, s := range w.servers {
 		switch is := slices.Contains(members.all(), s.id); {
 		case is && s.rows == nil:
-			s.retired, s.rows, s.needs = false, NewDisk(), w.history.changed
+			s.retired = false
+			s.rows = NewDisk()
+			s.needs = w.history.changed
 			w.start(s)
 		case !is && s.node != nil && w.OneIn(10): // Let a removed node disrupt the group for a while.
 			s.retired = true

@@ -136,8 +136,16 @@ func (n *Node) open() (err error) {
 		return err
 	}
 	n.Member, err = raft.Start(raft.Config{
-		ID: n.ID, Log: n.log, Machine: checkedMachine{n}, Applied: applied, Voters: members.Voters, Learners: members.Learners, Mutant: mutant.Activate(n.Mutant),
-		Send: func(_ uint64, m *raft.Message) { n.send(m) }, Changed: func() { n.After(0, n.changed) }, Fail: func(err error) { n.After(0, func() { n.failed(err) }) },
+		ID:       n.ID,
+		Log:      n.log,
+		Machine:  checkedMachine{n},
+		Applied:  applied,
+		Voters:   members.Voters,
+		Learners: members.Learners,
+		Mutant:   mutant.Activate(n.Mutant),
+		Send:     func(_ uint64, m *raft.Message) { n.send(m) },
+		Changed:  func() { n.After(0, n.changed) },
+		Fail:     func(err error) { n.After(0, func() { n.failed(err) }) },
 	})
 	return err
 }

@@ -169,7 +169,8 @@ func addPassages(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, fou
 	room := budgetOf(req)
 	egress.Prefetch(eventsOf(found), len(found))
 	for _, s := range found {
-		if req.ForAll && s.Seq < max(conversation.Of(v).LatestFrom, conversation.Of(v).PublicFrom) || lacksGrant(v, me, s, req.Grants) || egress.Check(s.Event, s.sent) != nil {
+		if req.ForAll && s.Seq < max(conversation.Of(v).LatestFrom, conversation.Of(v).PublicFrom) ||
+			lacksGrant(v, me, s, req.Grants) || egress.Check(s.Event, s.sent) != nil {
 			resp.LeftOut++
 			continue
 		}
@@ -358,7 +359,8 @@ func allows(v *entity.View, req *pb.AllowsShowingRequest) (*pb.AllowsShowingResp
 		return &pb.AllowsShowingResponse{Yes: true, FirstName: a.Name}, nil
 	}
 	other := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}
-	if !other.Acquainted && user.AudienceOf(v, pb.PrivacyAction_SHOW_TO_ASSISTANT) == pb.Audience_ACQUAINTED { // This setting is rare, so the read is usually skipped.
+	// This setting is rare, so the read is usually skipped.
+	if !other.Acquainted && user.AudienceOf(v, pb.PrivacyAction_SHOW_TO_ASSISTANT) == pb.Audience_ACQUAINTED {
 		other.Acquainted = user.HasDirect(v, other.Caller)
 	}
 	if user.RequireKnown(v, req.UserId) != nil || !user.May(v, other, pb.PrivacyAction_SHOW_TO_ASSISTANT).Allowed {

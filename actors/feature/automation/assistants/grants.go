@@ -82,7 +82,8 @@ func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
 		g.Since = req.Since
 		g.Before = req.Before
 	case pb.Grant_MESSAGES:
-		if n := len(req.Messages); n == 0 || n > maxChosen || slices.ContainsFunc(req.Messages, func(m *pb.AnswerSource) bool { return !isID(m.ConversationId) || !isID(m.Seq) }) {
+		if n := len(req.Messages); n == 0 || n > maxChosen ||
+			slices.ContainsFunc(req.Messages, func(m *pb.AnswerSource) bool { return !isID(m.ConversationId) || !isID(m.Seq) }) {
 			return nil, entity.ErrFieldInvalid.With("messages", fmt.Sprintf("must have 1 to %d items, each with a conversation_id and a seq", maxChosen))
 		}
 		for _, m := range req.Messages {

@@ -187,7 +187,8 @@ func recordOutcome(tx *entity.Tx, req *pb.RecordOutcomeRequest) (*pb.RecordOutco
 	}
 	uses.Put(tx, key, use)
 	leads, _ := kept.Get(tx, keptKey(q))
-	if req.Texts != nil && !q.Withdrawn && keepsTexts(tx) && user.LastConsent(tx, improvePurpose.Name).At <= use.At && (use.ByApi || leads.GetUse() == req.Use) {
+	if req.Texts != nil && !q.Withdrawn && keepsTexts(tx) && user.LastConsent(tx, improvePurpose.Name).At <= use.At &&
+		(use.ByApi || leads.GetUse() == req.Use) {
 		useTexts.Put(tx, pb.UseTextsKey(key), &pb.UseTexts{
 			Question: entity.Truncate(req.Texts.Question, maxKeptBytes), Answer: entity.Truncate(req.Texts.Answer, maxKeptBytes),
 		})

@@ -20,7 +20,8 @@ func check(v *entity.View, report func(sentence string)) {
 			last = at.Offset
 		}
 		if bytes != a.Bytes || last != a.LastPart {
-			report(fmt.Sprintf("the answer to message %d has %d bytes and its last part at %d, but its row records %d and %d", key.Seq, bytes, last, a.Bytes, a.LastPart))
+			report(fmt.Sprintf("the answer to message %d has %d bytes and its last part at %d, but its row records %d and %d",
+				key.Seq, bytes, last, a.Bytes, a.LastPart))
 		}
 	}
 	var next pb.AnswerPartKey

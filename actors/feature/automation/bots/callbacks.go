@@ -36,7 +36,8 @@ func press(tx *entity.Tx, req *pb.PressButtonRequest) (*pb.PressButtonResponse, 
 	id := user.NewBotQuery(tx, pb.BotUpdate_CALLBACK_QUERY, bot.Number, req.RequestId)
 	update := &pb.BotUpdate{Kind: pb.BotUpdate_CALLBACK_QUERY, Seq: req.Seq, User: tx.Caller().Number, QueryId: id, CallbackData: req.Data}
 	if sent.ViaBot != "" {
-		update.Seq, update.InlineMessageId = 0, conversation.InlineMessageID(tx, bot.Number, req.Seq)
+		update.Seq = 0
+		update.InlineMessageId = conversation.InlineMessageID(tx, bot.Number, req.Seq)
 	}
 	conversation.NotifyBot(tx, bot.Number, update)
 	return &pb.PressButtonResponse{QueryId: id}, nil

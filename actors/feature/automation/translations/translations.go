@@ -33,7 +33,8 @@ var (
 			"length."})
 
 	translation   = policy.NewPurpose("translation", 1, "to send the text of messages you select to a translation service, without identifying you", Translates)
-	transcription = policy.NewPurpose("transcription", 1, "to send the audio of voice messages and videos you select to a transcription service, without identifying you", Transcribes)
+	transcription = policy.NewPurpose("transcription", 1,
+		"to send the audio of voice messages and videos you select to a transcription service, without identifying you", Transcribes)
 
 	quotas = entity.TableBy[pb.TranslationQuotaKey]()
 )

@@ -28,16 +28,19 @@ func acceptOrderInfo(invoice *pb.Invoice, given *pb.OrderInfo) (*pb.OrderInfo, e
 	info := &pb.OrderInfo{}
 	var nameErr, phoneErr, emailErr, addressErr error
 	if invoice.NeedName {
-		info.Name, nameErr = given.GetName(), requireDetail("name", given.GetName())
+		info.Name = given.GetName()
+		nameErr = requireDetail("name", given.GetName())
 	}
 	if invoice.NeedPhoneNumber {
 		info.PhoneNumber, phoneErr = acceptPhone(given.GetPhoneNumber())
 	}
 	if invoice.NeedEmail {
-		info.Email, emailErr = given.GetEmail(), validateEmail(given.GetEmail())
+		info.Email = given.GetEmail()
+		emailErr = validateEmail(given.GetEmail())
 	}
 	if invoice.NeedShippingAddress {
-		info.ShippingAddress, addressErr = given.GetShippingAddress(), validateAddress(given.GetShippingAddress())
+		info.ShippingAddress = given.GetShippingAddress()
+		addressErr = validateAddress(given.GetShippingAddress())
 	}
 	return info, cmp.Or(nameErr, phoneErr, emailErr, addressErr)
 }

@@ -47,7 +47,9 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if s.until.IsZero() {
 		s.until = now
 	}
-	s.summaries, s.ownSince, s.ownUntil = summaries, s.since.Of(v.Self()), s.until.Of(v.Self())
+	s.summaries = summaries
+	s.ownSince = s.since.Of(v.Self())
+	s.ownUntil = s.until.Of(v.Self())
 	s.states = prefetchStates(v, s.stateRequests, limit, req.People)
 	s.page(resp, limit)
 	if !resp.More {
@@ -153,7 +155,9 @@ func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 		Dialog: itemOf(id, d), Reset_: req.Since == 0 && !s.since.IsZero() || got.Reset_,
 		Events: got.Events, More: got.More, Through: got.Through, Hidden: got.Hidden,
 	}
-	synced.Dialog.State, synced.Dialog.Info, synced.Dialog.At = got.State, got.Info, sortTime(s.View, d, got.At)
+	synced.Dialog.State = got.State
+	synced.Dialog.Info = got.Info
+	synced.Dialog.At = sortTime(s.View, d, got.At)
 	return synced
 }
 

@@ -24,7 +24,11 @@ func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsRespo
 		return nil, err
 	}
 	var people []string
-	dialogs, cursor := entity.TakePage(user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}), limit, func(k pb.DialogKey) uint64 { return k.Conversation })
+	dialogs, cursor := entity.TakePage(
+		user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}),
+		limit,
+		func(k pb.DialogKey) uint64 { return k.Conversation },
+	)
 	for _, d := range dialogs {
 		if d.Peer != "" && d.Peer != user.ErasedID {
 			people = append(people, d.Peer)

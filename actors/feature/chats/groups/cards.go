@@ -118,7 +118,8 @@ func setAttributes(tx *entity.Tx, req *pb.SetMemberAttributesRequest) (*pb.SetMe
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(req.Attributes, func(a *pb.MemberAttribute) bool { return a.GetValue() != "" }) { // Attributes are visible to other members, like messages.
+	// Attributes are visible to other members, like messages.
+	if slices.ContainsFunc(req.Attributes, func(a *pb.MemberAttribute) bool { return a.GetValue() != "" }) {
 		if err := conversation.RequireNotDenied(tx, me, pb.Right_SEND); err != nil {
 			return nil, err
 		}

@@ -243,7 +243,10 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 		return nil, err
 	}
 	if req.Name != nil || req.Photo != nil || req.Announcement != nil || req.Details != nil {
-		if err := cmp.Or(conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO), conversation.RequireNameRights(tx, me, req.GetName(), req.GetAnnouncement())); err != nil {
+		if err := cmp.Or(
+			conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO),
+			conversation.RequireNameRights(tx, me, req.GetName(), req.GetAnnouncement()),
+		); err != nil {
 			return nil, err
 		}
 	}

@@ -249,7 +249,8 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 		return &pb.InvitedResponse{}, nil
 	}
 	key := pb.InvitationKey{Conversation: req.ConversationId}
-	if user.DecideContact(tx, user.Requester{Caller: tx.Caller()}, pb.PrivacyAction_INVITE) == user.ContactIgnored || !user.Invitations.Has(tx, key) && inboxFull(tx) {
+	if user.DecideContact(tx, user.Requester{Caller: tx.Caller()}, pb.PrivacyAction_INVITE) == user.ContactIgnored ||
+		!user.Invitations.Has(tx, key) && inboxFull(tx) {
 		user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 		return &pb.InvitedResponse{}, nil
 	}

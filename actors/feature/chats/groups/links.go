@@ -112,7 +112,8 @@ func findLink(v entity.Viewer, token string) (uint32, *pb.InviteLink) {
 	}
 	key := pb.InviteLinkKey{Id: uint32(id)}
 	row, ok := links.Get(v, key)
-	if !ok || subtle.ConstantTimeCompare([]byte(token), []byte(tokenOf(v, key, row))) != 1 || ended(v, row.Until) || row.MaxUses != 0 && row.Uses >= row.MaxUses {
+	if !ok || subtle.ConstantTimeCompare([]byte(token), []byte(tokenOf(v, key, row))) != 1 || ended(v, row.Until) ||
+		row.MaxUses != 0 && row.Uses >= row.MaxUses {
 		return 0, nil
 	}
 	// Recheck the creator: the parent tribe can remove their right, and other features can remove members,

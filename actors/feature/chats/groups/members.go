@@ -154,7 +154,9 @@ func showsRoles(v entity.Viewer) bool {
 //   - Roles are public, and the member was added but has never participated.
 //   - The member has blocked the user who added them. The caller could be that user's second account.
 func mayPromote(tx *entity.Tx, them *pb.Member) bool {
-	if tx.Caller().Key() == "" && (showsRoles(tx) && !conversation.IsActiveMember(tx, them.UserId) || len(conversation.Blockers(tx, []string{them.UserId}, "", false)) > 0) {
+	if tx.Caller().Key() == "" &&
+		(showsRoles(tx) && !conversation.IsActiveMember(tx, them.UserId) ||
+			len(conversation.Blockers(tx, []string{them.UserId}, "", false)) > 0) {
 		return len(conversation.Addable(tx, []string{them.UserId}, nil)) > 0
 	}
 	return len(user.WithoutBlockers(tx, []*pb.Member{them})) > 0

@@ -117,7 +117,8 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 	resp := &pb.RoomPeopleResponse{Count: uint32(count)}
 	moderates := conversation.Can(v, me, pb.Right_RESTRICT)
 	if len(page) > limit {
-		page, resp.Cursor = page[:limit], entity.Cursor(page[limit-1].JoinOrder)
+		resp.Cursor = entity.Cursor(page[limit-1].JoinOrder)
+		page = page[:limit]
 	}
 	visible := entity.Each(v, page, func(guest entity.Occupant) bool {
 		there, err := shown(v, guest.User)

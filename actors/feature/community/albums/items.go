@@ -84,7 +84,8 @@ func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEnt
 	bare := make([]*pb.Album_Item, len(given))
 	for i, item := range given {
 		content := conversation.ContentOf(item)
-		added[i], bare[i] = &pb.AlbumEntry{Caption: conversation.PlainText(content)}, minimalItem(item)
+		added[i] = &pb.AlbumEntry{Caption: conversation.PlainText(content)}
+		bare[i] = minimalItem(item)
 		if !conversation.IsFile(cmp.Or(item.GetImage().GetMedia(), item.GetVideo().GetMedia()).GetRef()) ||
 			item.GetVideo().GetPoster() != nil && !conversation.IsFile(item.GetVideo().Poster.GetMedia().GetRef()) {
 			return nil, errInvalidAlbumFile

@@ -126,7 +126,11 @@ func withdrawFromFormerReaders(tx *entity.Tx, seq uint64) {
 		return
 	}
 	if former := formerReaders(tx, seq, row.Members); len(former) > 0 {
-		noticed.Put(tx, key, &pb.NoticeRecipients{Members: slices.DeleteFunc(slices.Clone(row.Members), func(number uint32) bool { return slices.Contains(former, number) })})
+		noticed.Put(tx, key, &pb.NoticeRecipients{
+			Members: slices.DeleteFunc(slices.Clone(row.Members), func(number uint32) bool {
+				return slices.Contains(former, number)
+			}),
+		})
 		tellWithdrawn(tx, &pb.RetractNoticesRequest{Seq: seq, Members: former})
 	}
 }

@@ -50,7 +50,15 @@ func showMeetup(v *entity.View, seq uint64, l *listing) (*pb.DiscoveryItem, erro
 		return nil, err
 	}
 	g := got.Meetup
-	return &pb.DiscoveryItem{Kind: pb.DiscoveryItem_MEETUP, ConversationId: g.ConversationId, Seq: seq, Name: g.Title, Area: l.area, Joined: g.Member, Meetup: g}, nil
+	return &pb.DiscoveryItem{
+		Kind:           pb.DiscoveryItem_MEETUP,
+		ConversationId: g.ConversationId,
+		Seq:            seq,
+		Name:           g.Title,
+		Area:           l.area,
+		Joined:         g.Member,
+		Meetup:         g,
+	}, nil
 }
 
 // postChanged reindexes the post that e refers to, in case it is a meetup.

@@ -13,7 +13,8 @@ import (
 )
 
 // listedPage is the consent that a user must give before their name is added to the directory.
-var listedPage = policy.NewPurpose("listed_page", 1, "to let adults you don’t know find your page by your name and the details you share about yourself", enabled)
+var listedPage = policy.NewPurpose("listed_page", 1,
+	"to let adults you don’t know find your page by your name and the details you share about yourself", enabled)
 
 // pageDetails stores a page's own tags and district. The user's interests and nearby area cannot be
 // reused, because they were collected for other purposes.
@@ -98,7 +99,9 @@ func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.DiscoveryI
 	card := entity.AskOptional[*pb.CardResponse](v, &pb.CardRequest{UserId: l.holder}) // On error, the page is hidden.
 	person := card.GetPerson().CloneVT()
 	if may := user.May(v, user.Requester{Caller: v.Caller()}, pb.PrivacyAction_SEE_BIO); !may.Allowed && may.Reason == pb.Reason_EXCEPTION {
-		l.tags, l.area = nil, "" // An exception that hides the bio also hides the tags and district.
+		// An exception that hides the bio also hides the tags and district.
+		l.tags = nil
+		l.area = ""
 	}
 	if profile, _ := user.Profiles.Get(v); person != nil {
 		person.Username = profile.GetUsername() // Listing a page makes the username public.

@@ -12,7 +12,8 @@ import (
 
 // recommendPurpose is the consent for recommendations. Only dismissals are stored: each recommendation
 // comes from a search for one tag or area.
-var recommendPurpose = policy.NewPurpose("recommendations", 1, "to recommend public tribes, events and posts based on your interests and the tags and areas of your tribes", enabled)
+var recommendPurpose = policy.NewPurpose("recommendations", 1,
+	"to recommend public tribes, events and posts based on your interests and the tags and areas of your tribes", enabled)
 
 const (
 	maxDismissed = 500
@@ -160,7 +161,11 @@ func (p *recommender) sources(req *pb.PickRecommendedRequest) (all []*candidateS
 			tags = append(tags, &candidateSource{reason: pb.Recommendation_SHARED_TAG, like: t.Name, request: &pb.DiscoverRequest{Tag: tag}})
 		}
 		if around := districtsAround(t.GetHome()); around != nil {
-			near = append(near, &candidateSource{reason: pb.Recommendation_NEAR_TRIBE, like: t.Name, request: &pb.DiscoverRequest{District: around[0].String()}})
+			near = append(near, &candidateSource{
+				reason:  pb.Recommendation_NEAR_TRIBE,
+				like:    t.Name,
+				request: &pb.DiscoverRequest{District: around[0].String()},
+			})
 		}
 	}
 	slices.SortStableFunc(tags, func(a, b *candidateSource) int { return shared[b.request.Tag] - shared[a.request.Tag] })

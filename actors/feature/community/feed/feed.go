@@ -114,7 +114,8 @@ func sourcesOf(v *entity.View) (ids []uint64, all bool) {
 		if left < 0 {
 			return false
 		}
-		if d, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: id}); ok && !d.Left && !d.Settings.GetHidden() && d.Settings.GetMutedUntil() <= v.Now().UnixMilli() {
+		if d, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: id}); ok && !d.Left && !d.Settings.GetHidden() &&
+			d.Settings.GetMutedUntil() <= v.Now().UnixMilli() {
 			ids = append(ids, id)
 		}
 		return true

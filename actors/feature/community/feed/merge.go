@@ -31,8 +31,11 @@ func merge(v *entity.View, heads []position, limit int) (page []position, cursor
 		if step.Readable {
 			page = append(page, last)
 			m.misses[last.source] = 0
-		} else if m.misses[last.source]++; m.misses[last.source] >= maxConsecutiveMisses {
-			left -= skipCost
+		} else {
+			m.misses[last.source]++
+			if m.misses[last.source] >= maxConsecutiveMisses {
+				left -= skipCost
+			}
 		}
 		m.next = m.next[:len(m.next)-1]
 		if step.NextSeq != 0 {
@@ -103,13 +106,16 @@ func walkSteps(v *entity.View, req *pb.FeedWalkRequest) (steps []*pb.FeedStep) {
 		step := &pb.FeedStep{Seq: seq, Readable: post != nil && reader.CanRead(post)}
 		if step.Readable {
 			misses = 0
-		} else if misses++; misses >= maxConsecutiveMisses {
-			if firstSkip == 0 {
-				firstSkip = seq
-				conversation.PrefetchPosts(v, seq, 2*maxSkippedSeqs)
+		} else {
+			misses++
+			if misses >= maxConsecutiveMisses {
+				if firstSkip == 0 {
+					firstSkip = seq
+					conversation.PrefetchPosts(v, seq, 2*maxSkippedSeqs)
+				}
+				next, _ := conversation.SkipHiddenPosts(v, seq, maxSkippedSeqs)
+				before = next + 1
 			}
-			next, _ := conversation.SkipHiddenPosts(v, seq, maxSkippedSeqs)
-			before = next + 1
 		}
 		step.NextSeq, step.NextAt = v.LastUntil(before, v.Now().UnixMilli())
 		steps = append(steps, step)

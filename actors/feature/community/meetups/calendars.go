@@ -45,7 +45,10 @@ func listCalendars(v *entity.View, _ *pb.ListCalendarsRequest) (*pb.ListCalendar
 // calendarSecret derives the secret part of a feed URL. It includes the creation time, so that a URL is
 // not reissued after a backup is restored or a user ID is reused.
 func calendarSecret(v *entity.View, key pb.CalendarKey, row *pb.Calendar) [conversation.CalendarSecretBytes]byte {
-	return [conversation.CalendarSecretBytes]byte(v.KeyedHash("calendar"+v.Policy().LinkSecret, entity.JoinCursor(v.Self().ID, key.Tribe, row.Opened, uint64(row.At))))
+	return [conversation.CalendarSecretBytes]byte(v.KeyedHash(
+		"calendar"+v.Policy().LinkSecret,
+		entity.JoinCursor(v.Self().ID, key.Tribe, row.Opened, uint64(row.At)),
+	))
 }
 
 func closeCalendar(tx *entity.Tx, req *pb.CloseCalendarRequest) (*pb.CloseCalendarResponse, error) {

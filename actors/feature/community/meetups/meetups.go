@@ -273,7 +273,9 @@ func change(tx *entity.Tx, req *pb.ChangeMeetupRequest) (*pb.ChangeMeetupRespons
 	old := g.CloneVT()
 	address := g.address(tx)
 	title, description := parseText(post)
-	g.Area, g.Seats, g.Guests = or(req.Area, g.Area), or(req.Seats, g.Seats), or(req.Guests, g.Guests)
+	g.Area = or(req.Area, g.Area)
+	g.Seats = or(req.Seats, g.Seats)
+	g.Guests = or(req.Guests, g.Guests)
 	content, err := text(tx, or(req.Title, title), or(req.Description, description))
 	if err := cmp.Or(err, g.validate(), g.requireSeats(tx, coming)); err != nil {
 		return nil, err

@@ -64,8 +64,11 @@ func (g meetup) runDue(tx *entity.Tx) (turned bool) {
 		due := d.dueAt(tx, zone)
 		if tx.Now().Before(due) {
 			left = d.promoteWaitlist(tx, left)
-		} else if left = d.forget(tx, left); d.Stage == pb.Meetup_Date_FORGOTTEN {
-			continue
+		} else {
+			left = d.forget(tx, left)
+			if d.Stage == pb.Meetup_Date_FORGOTTEN {
+				continue
+			}
 		}
 		row.EndsAt = max(row.EndsAt, d.EndsAt)
 		if next.IsZero() || due.Before(next) {

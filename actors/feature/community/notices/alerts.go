@@ -68,7 +68,9 @@ func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, ane
 		!blockStops(why) && user.HasBlocked(tx, tx.Caller()):
 		most = 1
 	}
-	rings := slices.DeleteFunc(unseenAlerts.Edit(tx).Alerts, func(r *pb.UnseenAlerts_Alert) bool { return tx.Now().Sub(time.UnixMilli(r.At)).Abs() >= alertWindow })
+	rings := slices.DeleteFunc(unseenAlerts.Edit(tx).Alerts, func(r *pb.UnseenAlerts_Alert) bool {
+		return tx.Now().Sub(time.UnixMilli(r.At)).Abs() >= alertWindow
+	})
 	byOne := 0
 	here := 0
 	all := 0

@@ -89,7 +89,11 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	// A block can arrive between the ask and the rerun of this Step. Including the block count in the
 	// request invalidates the stale reply.
 	since, _ := blockCounts.Get(tx)
-	said, err := entity.Ask[*pb.CheckPageAccessResponse](tx, &pb.CheckPageAccessRequest{UserId: req.UserId, ConversationId: req.ConversationId, Generation: since.GetCount()})
+	said, err := entity.Ask[*pb.CheckPageAccessResponse](tx, &pb.CheckPageAccessRequest{
+		UserId:         req.UserId,
+		ConversationId: req.ConversationId,
+		Generation:     since.GetCount(),
+	})
 	access := accessRows.Edit(tx, accessKey(tx, me))
 	switch {
 	case err != nil:

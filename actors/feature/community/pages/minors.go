@@ -39,7 +39,11 @@ func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewF
 	if req.Followers {
 		people, next.Cursor = conversation.MembersAfter(tx, after, limit)
 	} else {
-		people, next.Cursor = user.TakePeople(pendingFollowers.ScanAfter(tx, nil, pb.PendingFollowerKey{User: after}), limit, func(k pb.PendingFollowerKey) uint64 { return k.User })
+		people, next.Cursor = user.TakePeople(
+			pendingFollowers.ScanAfter(tx, nil, pb.PendingFollowerKey{User: after}),
+			limit,
+			func(k pb.PendingFollowerKey) uint64 { return k.User },
+		)
 		next.Followers = next.Cursor == ""
 	}
 	user.Recheck(tx, entity.User(tx.Self().Tenant, owner), people)

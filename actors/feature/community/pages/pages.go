@@ -81,7 +81,11 @@ func requests(v *entity.View, req *pb.ListFollowRequestsRequest) (*pb.ListFollow
 		return nil, err
 	}
 	resp := &pb.ListFollowRequestsResponse{}
-	resp.People, resp.Cursor = entity.TakePage(pendingFollowers.ScanAfter(v, nil, pb.PendingFollowerKey{User: after}), limit, func(k pb.PendingFollowerKey) uint64 { return k.User })
+	resp.People, resp.Cursor = entity.TakePage(
+		pendingFollowers.ScanAfter(v, nil, pb.PendingFollowerKey{User: after}),
+		limit,
+		func(k pb.PendingFollowerKey) uint64 { return k.User },
+	)
 	return resp, nil
 }
 
@@ -139,7 +143,11 @@ func followed(v *entity.View, req *pb.ListFollowedRequest) (*pb.ListFollowedResp
 }
 
 func followedAfter(v entity.Viewer, after uint64, limit int) (people []string, cursor string) {
-	return user.TakePeople(user.Followed.ScanAfter(v, nil, pb.FollowedPersonKey{Conversation: after}), limit, func(k pb.FollowedPersonKey) uint64 { return k.Conversation })
+	return user.TakePeople(
+		user.Followed.ScanAfter(v, nil, pb.FollowedPersonKey{Conversation: after}),
+		limit,
+		func(k pb.FollowedPersonKey) uint64 { return k.Conversation },
+	)
 }
 
 // filterVisible removes from owner's list the users who hide their follows from the caller. A follow

@@ -58,7 +58,13 @@ func closeComments(tx *entity.Tx, me *pb.Member, post *entity.Event, row *pb.Pos
 	switch moderates := conversation.Can(tx, me, pb.Right_DELETE_MESSAGES); {
 	case moderates && post.By != tx.Caller().User && (closed != row.ByModerator || closed != row.CommentsClosed):
 		row.ByModerator = closed
-		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, UserId: post.By, Seq: post.Seq, Name: "comments_closed", To: strconv.FormatBool(closed)})
+		conversation.Audit(tx, &pb.AdminLogEntry{
+			What:   pb.AdminLogEntry_SETTING_CHANGED,
+			UserId: post.By,
+			Seq:    post.Seq,
+			Name:   "comments_closed",
+			To:     strconv.FormatBool(closed),
+		})
 	case closed || !row.CommentsClosed:
 	case row.ByModerator && !moderates:
 		return errCommentsLockedByModerator

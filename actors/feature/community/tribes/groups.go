@@ -59,7 +59,11 @@ func memberStatus(v *entity.View, req *pb.TribeMemberStatusRequest) (*pb.TribeMe
 	if !here {
 		return &pb.TribeMemberStatusResponse{}, nil
 	}
-	return &pb.TribeMemberStatusResponse{Role: m.Role, Denied: conversation.DeniedInGroups(v, m).List(), Moderates: conversation.Can(v, m, pb.Right_DELETE_MESSAGES)}, nil
+	return &pb.TribeMemberStatusResponse{
+		Role:      m.Role,
+		Denied:    conversation.DeniedInGroups(v, m).List(),
+		Moderates: conversation.Can(v, m, pb.Right_DELETE_MESSAGES),
+	}, nil
 }
 
 func admits(v *entity.View, req *pb.TribeAdmitsRequest) (*pb.TribeAdmitsResponse, error) {
@@ -121,7 +125,11 @@ func requireTribeMembers(tx *entity.Tx, users []string) error {
 // ban that arrives before this Step reruns invalidates the reply.
 func askTribe(tx *entity.Tx, users []string) (*pb.TribeAdmitsResponse, error) {
 	since, _ := leaveCounts.Get(tx)
-	return entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{ConversationId: conversation.Of(tx).ParentId, UserIds: users, Generation: since.GetCount()})
+	return entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{
+		ConversationId: conversation.Of(tx).ParentId,
+		UserIds:        users,
+		Generation:     since.GetCount(),
+	})
 }
 
 // beforeInvite rejects invitations to a tribe's group for users outside the tribe. Groups.Invite handles
@@ -220,7 +228,14 @@ func groupCard(v *entity.View, req *pb.TribeGroupCardRequest) (*pb.TribeGroupCar
 		return nil, conversation.ErrNotFound
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
-	return &pb.TribeGroupCard{ConversationId: req.ConversationId, Name: info.Name, Photo: info.Photo, Members: info.Members, JoinRule: info.JoinRule, Role: me.GetRole()}, nil
+	return &pb.TribeGroupCard{
+		ConversationId: req.ConversationId,
+		Name:           info.Name,
+		Photo:          info.Photo,
+		Members:        info.Members,
+		JoinRule:       info.JoinRule,
+		Role:           me.GetRole(),
+	}, nil
 }
 
 func removeGroup(tx *entity.Tx, req *pb.RemoveTribeGroupRequest) (*pb.RemoveTribeGroupResponse, error) {

@@ -191,7 +191,12 @@ func membershipLog(v *entity.View, req *pb.MembershipLogRequest) (*pb.Membership
 	resp.Records, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.TribeRecordItem) bool) {
 		for key := range recordsBefore(v, req.UserId, cmp.Or(before, math.MaxUint64)) {
 			row, _ := recordRows.Get(v, key)
-			if !yield(key.Record, &pb.TribeRecordItem{UserId: conversation.Name(v, key.Member), What: row.GetWhat(), At: row.GetAt(), By: conversation.Name(v, row.GetBy())}) {
+			if !yield(key.Record, &pb.TribeRecordItem{
+				UserId: conversation.Name(v, key.Member),
+				What:   row.GetWhat(),
+				At:     row.GetAt(),
+				By:     conversation.Name(v, row.GetBy()),
+			}) {
 				return
 			}
 		}
@@ -240,7 +245,8 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 // SetRole authorizes the caller, so it ignores requests that SetRole will reject.
 func beforeSetRole(tx *entity.Tx, req *pb.SetRoleRequest) error {
 	_, me, err := require(tx)
-	if _, there := conversation.Member(tx, req.UserId); err != nil || !there || me.Role != pb.Role_OWNER || req.Role != pb.Role_OWNER || req.UserId == me.UserId {
+	if _, there := conversation.Member(tx, req.UserId); err != nil || !there || me.Role != pb.Role_OWNER ||
+		req.Role != pb.Role_OWNER || req.UserId == me.UserId {
 		return nil
 	}
 	has, err := entity.Ask[*pb.CheckTribeLimitsResponse](tx, &pb.CheckTribeLimitsRequest{UserId: req.UserId})

@@ -130,7 +130,9 @@ func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) 
 		resp.Banned = conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number})
 		return resp, nil
 	}
-	resp.Role, resp.Rights, resp.Permissions = me.Role, conversation.RightsOf(v, me).List(), info.Permissions
+	resp.Role = me.Role
+	resp.Rights = conversation.RightsOf(v, me).List()
+	resp.Permissions = info.Permissions
 	resp.Large = info.Large
 	resp.NameLost = t.NameLost
 	resp.Announcement = info.Announcement
@@ -212,7 +214,9 @@ func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
 	info := conversation.Info.Edit(tx)
 	t := conversation.Tribes.Edit(tx)
 	if cmp.Or(req.Visibility, info.Visibility) != info.Visibility {
-		info.Visibility, info.JoinRule, t.NameLost = req.Visibility, defaultJoinRule(req.Visibility), false
+		info.Visibility = req.Visibility
+		info.JoinRule = defaultJoinRule(req.Visibility)
+		t.NameLost = false
 	}
 	info.JoinRule = cmp.Or(req.JoinRule, info.JoinRule)
 	conversation.MergePermissions(info.Permissions, req.Permissions)

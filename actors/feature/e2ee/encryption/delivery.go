@@ -95,7 +95,8 @@ func ack(tx *entity.Tx, req *pb.AckEncryptedRequest) (*pb.AckEncryptedResponse, 
 	case req.Seq > tx.Head().Seq:
 		return nil, entity.ErrFieldInvalid.With("seq", "must not be beyond the end of the log")
 	case req.Seq > device.Acked:
-		device.Acked, row.Acked = req.Seq, max(row.Acked, req.Seq)
+		device.Acked = req.Seq
+		row.Acked = max(row.Acked, req.Seq)
 		deliveries.Put(tx, key, row)
 		eraseDelivered(tx)
 	}

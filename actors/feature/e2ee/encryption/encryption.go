@@ -50,7 +50,12 @@ func roster(v *entity.View, req *pb.RosterRequest) (*pb.RosterResponse, error) {
 	state, _ := states.Get(v)
 	mine, _ := deliveries.Get(v, pb.DeliveryStateKey{User: v.Caller().Number})
 	device := deviceOf(mine, req.Address)
-	resp := &pb.RosterResponse{Version: conversation.Of(v).Roster, Registered: device != nil, Since: device.GetSince(), ExpiredThrough: state.GetExpiredThrough()}
+	resp := &pb.RosterResponse{
+		Version:        conversation.Of(v).Roster,
+		Registered:     device != nil,
+		Since:          device.GetSince(),
+		ExpiredThrough: state.GetExpiredThrough(),
+	}
 	for _, number := range rosterNumbers(v) {
 		m, _ := conversation.Members.Get(v, pb.MemberKey{User: number})
 		resp.UserIds = append(resp.UserIds, m.UserId)

@@ -27,7 +27,12 @@ const (
 )
 
 func publish(tx *entity.Tx, req *pb.PublishKeysRequest) (*pb.PublishKeysResponse, error) {
-	if err := cmp.Or(requireEnabled(tx), validateAddress(req.Address), validateKey("device_keys", req.DeviceKeys, maxKeyBytes), validatePrekeys(req)); err != nil {
+	if err := cmp.Or(
+		requireEnabled(tx),
+		validateAddress(req.Address),
+		validateKey("device_keys", req.DeviceKeys, maxKeyBytes),
+		validatePrekeys(req),
+	); err != nil {
 		return nil, err
 	}
 	if identity, ok := user.Identities.Get(tx); !ok || identity.MasterKey != req.MasterKey {

@@ -77,7 +77,12 @@ func register(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceRes
 	if err != nil {
 		return nil, err
 	}
-	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: storeDevice(tx, req, extra), Required: user.Required(tx).Proto(), Limited: user.IsLimited(tx)}, nil
+	return &pb.ConnectDeviceResponse{
+		UserCreated: user.SignUp(tx),
+		DeviceAdded: storeDevice(tx, req, extra),
+		Required:    user.Required(tx).Proto(),
+		Limited:     user.IsLimited(tx),
+	}, nil
 }
 
 // hasConnectedToday reports whether any of the user's devices has connected since midnight UTC.

@@ -144,7 +144,12 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 		return nil, errGuardianNoLongerRequired.With(code.UserId)
 	}
 	codes.Delete(tx)
-	tx.Tell(entity.User(me.Tenant, code.UserId), &pb.SetGuardianRequest{UserId: code.UserId, Purposes: req.Purposes, Begins: true, CodeExpiresAt: code.ExpiresAt})
+	tx.Tell(entity.User(me.Tenant, code.UserId), &pb.SetGuardianRequest{
+		UserId:        code.UserId,
+		Purposes:      req.Purposes,
+		Begins:        true,
+		CodeExpiresAt: code.ExpiresAt,
+	})
 	return &pb.AcceptGuardianResponse{UserId: code.UserId}, nil
 }
 

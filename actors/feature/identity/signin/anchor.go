@@ -136,7 +136,11 @@ func tellName(tx *entity.Tx, f *pb.FormerName, until int64) {
 	if until != 0 { // The login name's row can outlive this user's row, and erasure must still find it.
 		user.AddDataLocation(tx, entity.Name(tx.Self().Tenant, f.Credential.Name))
 	}
-	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.SetFormerHolderRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until, AddedAt: f.Credential.AddedAt})
+	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.SetFormerHolderRequest{
+		UserId:  user.Accounts.Edit(tx).UserId,
+		Until:   until,
+		AddedAt: f.Credential.AddedAt,
+	})
 }
 
 // warning returns the recent change that the user should confirm, or nil. The device that made the change

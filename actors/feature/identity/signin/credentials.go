@@ -116,7 +116,8 @@ func validateCredential(tx *entity.Tx, c *pb.Credential) error {
 		return errInvalidCredentialLabel.With(maxLabelChars)
 	case allowsMultiple(c.Method) && len(all) >= maxCredentials:
 		return errTooManyCredentials.With(maxCredentials)
-	case slices.ContainsFunc(all, func(other *pb.Credential) bool { return other.Name == c.Name }), c.Method == pb.Credential_RECOVERY_MAIL && anchor(tx).GetName() == c.Name:
+	case slices.ContainsFunc(all, func(other *pb.Credential) bool { return other.Name == c.Name }),
+		c.Method == pb.Credential_RECOVERY_MAIL && anchor(tx).GetName() == c.Name:
 		return errRecoveryEmailNotDistinct
 	case c.Method == pb.Credential_RECOVERY_MAIL && user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil:
 		return errTwoStepVerificationNotEnabled

@@ -56,7 +56,8 @@ func numberWaits(tx *entity.Tx, req *pb.StoreCredentialRequest) (bool, error) {
 // Such a user has no way to call Confirm.
 func replacesOnlyMethod(tx *entity.Tx, req *pb.StoreCredentialRequest) bool {
 	all := listed(tx)
-	return req.NumberLost && req.Proved.Credential.Method == pb.Credential_PHONE && len(all) == 1 && all[0].Method == pb.Credential_PHONE && !numberConfirmed(tx)
+	return req.NumberLost && req.Proved.Credential.Method == pb.Credential_PHONE && len(all) == 1 &&
+		all[0].Method == pb.Credential_PHONE && !numberConfirmed(tx)
 }
 
 // beginNewNumber schedules a phone number change, replacing any pending one.

@@ -51,7 +51,9 @@ func moveLoginName(tx *entity.Tx, req *pb.MoveLoginNameRequest) (*pb.MoveLoginNa
 // restoreAccess runs on the lost account.
 func restoreAccess(tx *entity.Tx, req *pb.RestoreAccessRequest) (*pb.RestoreAccessResponse, error) {
 	account := user.Accounts.Edit(tx)
-	account.UsedAt, account.IdleSince = tx.Now().Truncate(day).UnixMilli(), 0 // A phone number cannot sign in to a dormant account.
+	// A phone number cannot sign in to a dormant account.
+	account.UsedAt = tx.Now().Truncate(day).UnixMilli()
+	account.IdleSince = 0
 	user.Accounts.Put(tx, account)
 	cancelPendingChanges(tx)
 	dropFormerAnchor(tx)

@@ -63,7 +63,13 @@ func distrust(tx *entity.Tx) {
 func recordSignIn(tx *entity.Tx, req *pb.SignInDeviceRequest) {
 	way := req.First.Credential.Method
 	device := user.KnownDevices.Edit(tx, thisDevice(tx))
-	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Method: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network, City: req.City}
+	entry := &pb.SecurityEntry{
+		What:    pb.SecurityEntry_SIGNED_IN,
+		Method:  way,
+		Detail:  entity.DeviceName(req.Model, req.Os),
+		Network: req.Network,
+		City:    req.City,
+	}
 	entry.NetworkType, entry.Carrier = user.AllowedNetwork(tx, req.NetworkType, req.Carrier)
 	switch own := user.Credentials.Edit(tx); {
 	case device.UsedAt != 0:
@@ -213,7 +219,8 @@ func setConfirmed(tx *entity.Tx) {
 // so that an attacker's two devices cannot approve each other.
 func mayReviewDevice(v entity.Viewer, device *pb.KnownDevice) bool {
 	mine, _ := user.KnownDevices.Get(v, thisDevice(v))
-	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !user.OnProbation(v, mine) && vouched(v, mine)
+	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device &&
+		!user.OnProbation(v, mine) && vouched(v, mine)
 }
 
 // vouched reports whether the owner has accepted the caller's device, or has no older device from which to

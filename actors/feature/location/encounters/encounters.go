@@ -55,7 +55,8 @@ var (
 	encounterTTL = policy.NewDuration("encounter_ttl", 14*day, policy.Setting[time.Duration]{Min: 8 * day, Max: 30 * day,
 		About: "is how long the record that two users met is kept. It must exceed a week, because the record also limits each pair to one encounter per week."})
 
-	purpose = policy.NewPurpose("encounters", 1, "to tell you and people you cross paths with, hours later, that your phones were close for a few minutes", enabled)
+	purpose = policy.NewPurpose("encounters", 1,
+		"to tell you and people you cross paths with, hours later, that your phones were close for a few minutes", enabled)
 )
 
 // pageSize is the number of users per page. Each costs one query.

@@ -94,7 +94,12 @@ func own(v *entity.View, _ *pb.OwnLiveRequest) (*pb.OwnLiveResponse, error) {
 	resp.MaxSeconds = uint32(maxDuration.Of(v) / time.Second)
 	for key, row := range owned.Scan(v, nil) {
 		if row.Until > v.Now().UnixMilli() {
-			resp.Live = append(resp.Live, &pb.OwnLiveResponse_Item{ConversationId: key.Conversation, Seq: row.Seq, Until: row.Until, Here: row.Device == v.Caller().Device})
+			resp.Live = append(resp.Live, &pb.OwnLiveResponse_Item{
+				ConversationId: key.Conversation,
+				Seq:            row.Seq,
+				Until:          row.Until,
+				Here:           row.Device == v.Caller().Device,
+			})
 		}
 	}
 	return resp, nil

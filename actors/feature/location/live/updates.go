@@ -95,7 +95,8 @@ func validate(req *pb.MoveLiveRequest) (*pb.LivePoint, error) {
 	case p == nil || !toPoint(p).Valid():
 		return nil, conversation.ErrInvalidCoordinates
 	case p.AccuracyM > maxAccuracyMetres || p.Heading > maxHeading:
-		return nil, entity.ErrFieldInvalid.With("point.accuracy_m", fmt.Sprintf("must be at most %d, and point.heading at most %d", maxAccuracyMetres, maxHeading))
+		return nil, entity.ErrFieldInvalid.With("point.accuracy_m", fmt.Sprintf("must be at most %d, and point.heading at most %d",
+			maxAccuracyMetres, maxHeading))
 	case req.NearM > maxNearMetres:
 		return nil, entity.ErrFieldInvalid.With("near_m", fmt.Sprintf("must be at most %d", maxNearMetres))
 	}
@@ -205,7 +206,8 @@ func list(v *entity.View, _ *pb.ListLiveRequest) (*pb.ListLiveResponse, error) {
 			item.At = s.row.At
 		}
 		if s.Member == me.Number {
-			item.NearM, item.Unseen = s.row.NearM, s.hiddenFromAll(v, me)
+			item.NearM = s.row.NearM
+			item.Unseen = s.hiddenFromAll(v, me)
 		}
 		return item
 	})

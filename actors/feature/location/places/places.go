@@ -69,7 +69,13 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 		return nil, err
 	}
 	info := conversation.Of(tx)
-	row := &pb.PlaceLocation{UserId: tx.Caller().User, Latitude: rounded(req.Latitude), Longitude: rounded(req.Longitude), Until: req.Until, Rank: rankOf(info.Members)}
+	row := &pb.PlaceLocation{
+		UserId:    tx.Caller().User,
+		Latitude:  rounded(req.Latitude),
+		Longitude: rounded(req.Longitude),
+		Until:     req.Until,
+		Rank:      rankOf(info.Members),
+	}
 	switch me, _ := conversation.Member(tx, row.UserId); {
 	case me.Role < pb.Role_ADMIN: // A right is not enough: the hooks that remove a place track only rank changes.
 		return nil, errPlaceAdminRequired

@@ -155,7 +155,8 @@ func (c call) admit(tx *entity.Tx, me *pb.Member) error {
 		c.Participants = append(c.Participants, &participant{Member: me.Number})
 	}
 	if c.AnsweredAt == 0 {
-		c.AnsweredAt, c.RelayOnly = tx.Now().UnixMilli(), !bothAllowDirect(tx, me)
+		c.AnsweredAt = tx.Now().UnixMilli()
+		c.RelayOnly = !bothAllowDirect(tx, me)
 		unanswered.Delete(tx, pb.UnansweredCallsKey{User: person(tx, c.Caller).Number})
 	}
 	return nil

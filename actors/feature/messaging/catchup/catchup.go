@@ -89,7 +89,9 @@ func unreadDialogs(v *entity.View) (all []unreadDialog) {
 		reqs = append(reqs, &pb.DialogSummaryRequest{ConversationId: key.Conversation, Count: true})
 	}
 	for i, summary := range entity.AskAll[*pb.DialogSummaryResponse](v, reqs) {
-		id, d, seen := reqs[i].ConversationId, rows[i], summary.Reply // If the user has left, treat the dialog as read.
+		id := reqs[i].ConversationId
+		d := rows[i]
+		seen := summary.Reply // If the user has left, treat the dialog as read.
 		switch aside := d.GetSettings().GetArchived() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli(); {
 		case seen.GetMentions() > 0:
 			all = append(all, unreadDialog{id, 2, seen.At})

@@ -79,7 +79,12 @@ func (s *logRange) prefetch() {
 	entity.Together(s.v,
 		func() { entity.Prefetch(s.v, s.latest, s.maxLatest(), check) },
 		func() {
-			entity.Prefetch(s.v, s.mentions(s.v.Head().Seq+1, maxMessages+maxMentionRows), maxMessages+maxMentionRows, func(seq uint64) { check(s.v.Event(seq)) })
+			entity.Prefetch(
+				s.v,
+				s.mentions(s.v.Head().Seq+1, maxMessages+maxMentionRows),
+				maxMessages+maxMentionRows,
+				func(seq uint64) { check(s.v.Event(seq)) },
+			)
 		},
 		func() { entity.Prefetch(s.v, s.pins, maxMessages, func(seq uint64) { check(s.v.Event(seq)) }) },
 	)
@@ -228,7 +233,12 @@ func (s *logRange) examine(m *message) {
 		m.addReason(pb.Highlight_MEETUP)
 	}
 	// Only the count is needed, so grant no access to the comments.
-	thread := entity.AskOptional[*pb.ThreadSummaryResponse](s.v, &pb.ThreadSummaryRequest{ConversationId: s.v.Self().ID, Seq: m.Seq, Access: &pb.PostAccessResponse{}}) // Keep the post even if its thread is damaged.
+	// Keep the post even if its thread is damaged.
+	thread := entity.AskOptional[*pb.ThreadSummaryResponse](s.v, &pb.ThreadSummaryRequest{
+		ConversationId: s.v.Self().ID,
+		Seq:            m.Seq,
+		Access:         &pb.PostAccessResponse{},
+	})
 	m.replies += thread.GetTotal()
 }
 

@@ -27,7 +27,8 @@ func (s *logRange) summarize(limit int) *pb.MissedResponse {
 	for i, m := range all {
 		gist := topics.Add(conversation.PersistentText(m.sent.Content))
 		// Skip channels, where subscribers cannot reply, and polls, which are answered by votes.
-		if gist.IsQuestion && i < len(s.messages) && m.replies == 0 && !m.answered && !conversation.HidesMembers(s.v) && !slices.Contains(m.reasons, pb.Highlight_POLL) {
+		if gist.IsQuestion && i < len(s.messages) && m.replies == 0 && !m.answered &&
+			!conversation.HidesMembers(s.v) && !slices.Contains(m.reasons, pb.Highlight_POLL) {
 			m.addReason(pb.Highlight_UNANSWERED)
 		}
 		if gist.MentionsTime {

@@ -109,6 +109,7 @@ func checkBlobIndex(v *entity.View, report func(sentence string)) {
 		report(fmt.Sprintf("a blob index has %d bytes in encrypted uploads, but its counter is %d", uploads, size.GetEncryptedUploadBytes()))
 	}
 	if size.GetBytes() != objects || size.GetFileBytes() != files {
-		report(fmt.Sprintf("a blob index has %d bytes in objects and %d in files, but its counters are %d and %d", objects, files, size.GetBytes(), size.GetFileBytes()))
+		report(fmt.Sprintf("a blob index has %d bytes in objects and %d in files, but its counters are %d and %d",
+			objects, files, size.GetBytes(), size.GetFileBytes()))
 	}
 }

@@ -39,14 +39,27 @@ func Accounts(registry *entity.Registry, rows entity.Reader, t entity.Tenant, po
 		return in.browse(ref, func(v *entity.View) {
 			if space, _ := spaces.Get(v); space.GetBytes()+space.GetBotBytes()+space.GetEvidenceBytes() > 0 {
 				account, _ := user.Accounts.Get(v)
-				yield(Account{ID: account.GetUserId(), Number: ref.ID, Owner: ownerOf(v), Bytes: space.Bytes, BotBytes: space.BotBytes, EvidenceBytes: space.EvidenceBytes})
+				yield(Account{
+					ID:            account.GetUserId(),
+					Number:        ref.ID,
+					Owner:         ownerOf(v),
+					Bytes:         space.Bytes,
+					BotBytes:      space.BotBytes,
+					EvidenceBytes: space.EvidenceBytes,
+				})
 			}
 		})
 	})
 }
 
 // EncryptedFiles calls yield for each of a tenant's encrypted files, including unfinished uploads.
-func EncryptedFiles(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy, yield func(id string, f *pb.EncryptedFile)) (err error) {
+func EncryptedFiles(
+	registry *entity.Registry,
+	rows entity.Reader,
+	t entity.Tenant,
+	pol *policy.Policy,
+	yield func(id string, f *pb.EncryptedFile),
+) (err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := 0; i < len(blobIndexDigits) && err == nil; i++ {
 		var last pb.EncryptedFileKey

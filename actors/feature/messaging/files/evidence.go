@@ -37,7 +37,13 @@ func shareOwn(tx *entity.Tx, req *pb.ShareOwnFileRequest) (*pb.ShareFileResponse
 
 func shareEvidence(tx *entity.Tx, req *pb.ShareEvidenceFileRequest) (*pb.ShareFileResponse, error) {
 	if f, _ := trust.Files.Get(tx, pb.EvidenceFileKey{Ref: req.Ref}); f.GetContent() != "" {
-		tx.Tell(blobIndexOf(tx, f.Content), &pb.ShareBlobRequest{CaseId: req.CaseId, Ref: req.Ref, Content: f.Content, Metadata: f.Metadata, Account: f.Account})
+		tx.Tell(blobIndexOf(tx, f.Content), &pb.ShareBlobRequest{
+			CaseId:   req.CaseId,
+			Ref:      req.Ref,
+			Content:  f.Content,
+			Metadata: f.Metadata,
+			Account:  f.Account,
+		})
 	} else {
 		trust.RequestFile(tx, req.CaseId, req.Ref)
 	}
@@ -50,7 +56,12 @@ func shareBlob(tx *entity.Tx, req *pb.ShareBlobRequest) (*pb.ShareFileResponse, 
 		row.Files++
 		resize(tx, 0, int64(row.Bytes))
 		contents.Put(tx, key, row)
-		tx.Tell(entity.Case(tx.Self().Tenant, req.CaseId), &pb.AttachEvidenceFileRequest{Ref: req.Ref, Content: req.Content, Metadata: req.Metadata, Account: req.Account})
+		tx.Tell(entity.Case(tx.Self().Tenant, req.CaseId), &pb.AttachEvidenceFileRequest{
+			Ref:      req.Ref,
+			Content:  req.Content,
+			Metadata: req.Metadata,
+			Account:  req.Account,
+		})
 	}
 	return &pb.ShareFileResponse{}, nil
 }

@@ -159,7 +159,13 @@ func list(v *entity.View, req *pb.ListFilesRequest) (*pb.ListFilesResponse, erro
 
 func itemOf(ref string, f *pb.OwnFile) *pb.FileItem {
 	return &pb.FileItem{
-		Ref: ref, Name: f.Name, At: f.At, State: f.State, Bytes: cmp.Or(f.Metadata.GetBytes(), f.Length), Kind: f.Metadata.GetKind(), Mime: f.Metadata.GetMime(),
+		Ref:   ref,
+		Name:  f.Name,
+		At:    f.At,
+		State: f.State,
+		Bytes: cmp.Or(f.Metadata.GetBytes(), f.Length),
+		Kind:  f.Metadata.GetKind(),
+		Mime:  f.Metadata.GetMime(),
 	}
 }
 
@@ -372,6 +378,7 @@ func checkOwn(v *entity.View, report func(sentence string)) {
 		bytes += max(minWeight, f.Bytes)
 	}
 	if space, _ := spaces.Get(v); space.GetBytes() != bytes || space.GetUploads() != uploads {
-		report(fmt.Sprintf("the user has %d bytes of files and %d unfinished uploads, but the counters are %d and %d", bytes, uploads, space.GetBytes(), space.GetUploads()))
+		report(fmt.Sprintf("the user has %d bytes of files and %d unfinished uploads, but the counters are %d and %d",
+			bytes, uploads, space.GetBytes(), space.GetUploads()))
 	}
 }

@@ -51,7 +51,9 @@ func replace(tx *entity.Tx, r *pb.ObjectReplacement, row objectFields, save func
 		*row.reserved = r.NewObject
 		save()
 	case *row.name == r.OldObject && *row.reserved == r.NewObject:
-		*row.name, *row.key, *row.reserved = r.NewObject, r.Key, ""
+		*row.name = r.NewObject
+		*row.key = r.Key
+		*row.reserved = ""
 		save()
 		releaseObject(tx, r.OldObject)
 	default:

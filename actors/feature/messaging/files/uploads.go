@@ -31,7 +31,11 @@ func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, erro
 		return nil, err
 	}
 	f := &pb.OwnFile{
-		Name: conversation.SanitizeFileName(req.Name), At: tx.Now().UnixMilli(), Length: req.Bytes, ClaimedMime: strings.ToLower(req.Mime), Original: req.Original,
+		Name:        conversation.SanitizeFileName(req.Name),
+		At:          tx.Now().UnixMilli(),
+		Length:      req.Bytes,
+		ClaimedMime: strings.ToLower(req.Mime),
+		Original:    req.Original,
 	}
 	if err := admit(tx, f); err != nil {
 		return nil, err

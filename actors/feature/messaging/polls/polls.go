@@ -260,7 +260,8 @@ func closeNow(tx *entity.Tx, req *pb.ClosePollRequest) (*pb.ClosePollResponse, e
 	if poll.ClosesAt != 0 {
 		tx.CancelTimer(timer(req.Seq), &pb.PollTimeOutRequest{})
 	}
-	tally.Result.Closed, tally.Seq = true, tx.Emit(&pb.PollClosed{Seq: req.Seq})
+	tally.Result.Closed = true
+	tally.Seq = tx.Emit(&pb.PollClosed{Seq: req.Seq})
 	tallies.Put(tx, pb.PollTallyKey{Seq: req.Seq}, tally)
 	return &pb.ClosePollResponse{Seq: tally.Seq}, nil
 }
@@ -276,7 +277,8 @@ func timeOut(tx *entity.Tx, req *pb.PollTimeOutRequest) (*pb.PollTimeOutResponse
 		tx.TellAt(timer(req.Seq), time.UnixMilli(poll.ClosesAt), req) // The timer fired early.
 		return &pb.PollTimeOutResponse{}, nil
 	}
-	tally.Result.Closed, tally.Seq = true, tx.EmitAnonymous(&pb.PollClosed{Seq: req.Seq})
+	tally.Result.Closed = true
+	tally.Seq = tx.EmitAnonymous(&pb.PollClosed{Seq: req.Seq})
 	tallies.Put(tx, pb.PollTallyKey{Seq: req.Seq}, tally)
 	return &pb.PollTimeOutResponse{}, nil
 }

@@ -235,8 +235,11 @@ func composeNotice(v *entity.View, d device, n *pb.PushNotice, seen *pb.PushPeek
 	case todo.show == nil && !todo.retract:
 		return nil, "", 0
 	case todo.show != nil:
-		out.Type, out.Seq, n.Edited, n.Preview = "show", todo.show.Seq, todo.show.Edited, previewOf(v, seen) // n is a copy.
-		if n.Alert != 0 {                                                                                    // Security alerts contain nothing private.
+		out.Type = "show"
+		out.Seq = todo.show.Seq
+		n.Edited = todo.show.Edited // n is a copy.
+		n.Preview = previewOf(v, seen)
+		if n.Alert != 0 { // Security alerts contain nothing private.
 			n.Preview = pb.PushSettings_PREVIEW_UNSPECIFIED
 		}
 		out.Silent = todo.show.Silent || n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
@@ -305,7 +308,13 @@ func tag(n *pb.PushNotice) string {
 
 // notificationText returns the text for m at the given preview level. The caller translates phrase and
 // appends it to body.
-func notificationText(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *pb.PushPeekResponse_Message, preview pb.PushSettings_Preview) (title, body, phrase string) {
+func notificationText(
+	v *entity.View,
+	id uint64,
+	seen *pb.PushPeekResponse,
+	m *pb.PushPeekResponse_Message,
+	preview pb.PushSettings_Preview,
+) (title, body, phrase string) {
 	if preview == pb.PushSettings_NOTHING {
 		return "", "", newMessage
 	}

@@ -83,7 +83,15 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 
 	entity.ConsumedBy(entity.Consumer{
 		Name: "push", StartEvent: &pb.PushRegistered{}, Concurrent: true,
-		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}, &pb.PostChanged{}, &pb.PushDue{}, &pb.PushGivenUp{}},
+		Events: []proto.Message{
+			&pb.MessageSent{},
+			&pb.MessageEdited{},
+			&pb.MessageRevoked{},
+			&pb.MessagesExpired{},
+			&pb.PostChanged{},
+			&pb.PushDue{},
+			&pb.PushGivenUp{},
+		},
 	}),
 }}
 

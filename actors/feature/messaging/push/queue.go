@@ -366,7 +366,8 @@ func (d device) sent(tx *entity.Tx, req *pb.RecordPushResultRequest) {
 	}
 	// Throttle per notice, so that a busy group does not delay other chats. Do not throttle a notice that
 	// changed during the attempt, because the change may be a deletion.
-	digest := isInvitation(n) || n.Post == 0 && user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: n.ConversationId}) // Posts are not urgent; mentions are pushed separately.
+	// Posts are not urgent; mentions are pushed separately.
+	digest := isInvitation(n) || n.Post == 0 && user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: n.ConversationId})
 	if (digest || d.isThrottled(tx) && n.Alert == 0) && n.Shown != 0 && n.Turn == req.Notice.Turn {
 		n.NotBefore = tx.Now().Add(maxBackoff).UnixMilli()
 	}

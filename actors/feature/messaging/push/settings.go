@@ -38,8 +38,11 @@ func setSettings(tx *entity.Tx, req *pb.SetPushSettingsRequest) (*pb.SetPushSett
 	}
 	s := req.Settings
 	row := &pb.PushSettings{
-		Off: s.GetOff(), MutedTypes: slices.Compact(slices.Sorted(slices.Values(s.GetMutedTypes()))), Preview: s.GetPreview(), MuteMentions: s.GetMuteMentions(),
-		QuietFrom: s.GetQuietFrom(), QuietUntil: s.GetQuietUntil(), TimeZone: s.GetTimeZone(), Language: s.GetLanguage(),
+		Off:          s.GetOff(),
+		MutedTypes:   slices.Compact(slices.Sorted(slices.Values(s.GetMutedTypes()))),
+		Preview:      s.GetPreview(),
+		MuteMentions: s.GetMuteMentions(),
+		QuietFrom:    s.GetQuietFrom(), QuietUntil: s.GetQuietUntil(), TimeZone: s.GetTimeZone(), Language: s.GetLanguage(),
 		MutedPeople: slices.Compact(slices.Sorted(slices.Values(s.GetMutedPeople()))),
 	}
 	if err := validate(row); err != nil {

@@ -157,7 +157,8 @@ func oneEmoji(s string) bool {
 		r, size := utf8.DecodeRuneInString(part)
 		tone := part[size:]
 		pictograph := r == '↔' || r == '↕' || r == '⬛' || within(0x2600, 0x27BF)(r) || within(0x1F300, 0x1FAFF)(r)
-		sign := pictograph || r != utf8.RuneError && unicode.In(r, unicode.S, unicode.P) && unicode.Is(unicode.Common, r) // Script-specific symbols can encode whole phrases.
+		// Script-specific symbols can encode whole phrases.
+		sign := pictograph || r != utf8.RuneError && unicode.In(r, unicode.S, unicode.P) && unicode.Is(unicode.Common, r)
 		if !sign || len(parts) > 1 && !pictograph || utf8.RuneCountInString(tone) > 1 || strings.TrimFunc(tone, within(0x1F3FB, 0x1F3FF)) != "" {
 			return false
 		}

@@ -7,7 +7,10 @@ import (
 )
 
 func TestReaction_IsOneEmoji(t *testing.T) {
-	for _, e := range []string{"👍", "👍🏽", "❤️", "🇩🇪", "1️⃣", "Ⓜ️", "‼️", "〰️", "🈁", "🀄", "©️", "⭐", "👨\u200d👩\u200d👧\u200d👦", "🏴\U000E0067\U000E0062\U000E0073\U000E0063\U000E0074\U000E007F"} {
+	for _, e := range []string{
+		"👍", "👍🏽", "❤️", "🇩🇪", "1️⃣", "Ⓜ️", "‼️", "〰️", "🈁", "🀄", "©️", "⭐", "👨\u200d👩\u200d👧\u200d👦",
+		"🏴\U000E0067\U000E0062\U000E0073\U000E0063\U000E0074\U000E007F",
+	} {
 		if containsText(e) {
 			t.Errorf("%+q is refused", e)
 		}

@@ -102,7 +102,8 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	if m.Role != pb.Role_ROLE_UNSPECIFIED {
 		read := conversation.ReadPosition(v, m)
 		now.Unread, now.Mentions = conversation.Unread(v, m, read)
-		now.Read, now.Delivered = read.Seq, delivered(v, m, read)
+		now.Read = read.Seq
+		now.Delivered = delivered(v, m, read)
 		showPeer(v, m, now)
 		now.RequestMessagesLeft, now.RequestPending = conversation.RequestMessagesLeft(v, m)
 		if wait := conversation.SlowModeWait(v, m); wait > 0 {
@@ -134,8 +135,9 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 	info := &pb.DialogInfo{
 		Type: is.Type, Name: is.Name, Photo: is.Photo, PageOf: is.PageOf, Members: conversation.VisibleMemberCount(is, m), Large: is.Large,
 		Role: m.Role, Permissions: is.Permissions.CloneVT(), Signatures: is.Signatures, Username: is.Username, Encrypted: is.Encrypted,
-		Protected: conversation.ProtectionApplies(v, m, v.Head().Seq+1), ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
-		Discreet: conversation.Discreet(v, m), ParentId: is.ParentId, CustomRights: conversation.CustomRights(v, m),
+		Protected:     conversation.ProtectionApplies(v, m, v.Head().Seq+1),
+		ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
+		Discreet:      conversation.Discreet(v, m), ParentId: is.ParentId, CustomRights: conversation.CustomRights(v, m),
 		SlowModeSeconds: uint32(conversation.SlowModeInterval(v, m).Seconds()),
 	}
 	if len(is.Bots) > 0 && !conversation.HidesMembers(v) {
@@ -149,7 +151,8 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
 	if other := conversation.Peer(v, m); other != nil && isMarkerVisible(v, other, m) {
 		read := conversation.VisibleReadPosition(v, other)
-		now.PeerRead, now.PeerDelivered = read.Seq, delivered(v, other, read)
+		now.PeerRead = read.Seq
+		now.PeerDelivered = delivered(v, other, read)
 	}
 }
 

@@ -42,7 +42,11 @@ func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, er
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	if _, err := entity.Ask[*pb.ReminderQuoteResponse](tx, &pb.ReminderQuoteRequest{ConversationId: req.ConversationId, Seq: req.Seq, Until: req.At}); err != nil {
+	if _, err := entity.Ask[*pb.ReminderQuoteResponse](tx, &pb.ReminderQuoteRequest{
+		ConversationId: req.ConversationId,
+		Seq:            req.Seq,
+		Until:          req.At,
+	}); err != nil {
 		return nil, err
 	}
 	key := pb.ReminderKey{Conversation: req.ConversationId, Message: req.Seq}

@@ -103,7 +103,8 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 	first, left := threadRange(req, end)
 	prefetched := prefetchThreads(v, scope, req)
 	defer func() {
-		resp.Cost.Misses, resp.Cost.Bytes = resp.Cost.Misses+spent.Misses, resp.Cost.Bytes+spent.Bytes
+		resp.Cost.Misses += spent.Misses
+		resp.Cost.Bytes += spent.Bytes
 	}()
 	giveUp := func(before *pb.FoundMessage) {
 		resp.OlderComments = req.Threads != 0
@@ -196,7 +197,11 @@ func inThread(v *entity.View, ask *pb.SearchPartRequest, post *entity.Event) *pb
 	said = said.CloneVT()
 	for _, m := range append(said.GetFound(), said.GetStopped()) {
 		if m != nil {
-			m.ConversationId, m.Seq, m.PostAt, m.ThreadId, m.Comment = v.Self().ID, post.Seq, v.EventTime(post).UnixMilli(), m.ConversationId, m.Seq
+			m.ThreadId = m.ConversationId
+			m.Comment = m.Seq
+			m.ConversationId = v.Self().ID
+			m.Seq = post.Seq
+			m.PostAt = v.EventTime(post).UnixMilli()
 		}
 	}
 	return said

@@ -154,7 +154,12 @@ func TestComments_PageCanEndInsideThread(t *testing.T) {
 	n.say("bob", thread, 300, "hay")
 	n.settle()
 	n.catchUp()
-	ask := &pb.SearchPartRequest{ConversationId: in, Filter: &pb.SearchFilter{Words: "needle"}, Limit: 9, Max: &pb.SearchCost{Rows: 9, Misses: 9, Fresh: 64, Bytes: 1 << 20, Comments: 64}}
+	ask := &pb.SearchPartRequest{
+		ConversationId: in,
+		Filter:         &pb.SearchFilter{Words: "needle"},
+		Limit:          9,
+		Max:            &pb.SearchCost{Rows: 9, Misses: 9, Fresh: 64, Bytes: 1 << 20, Comments: 64},
+	}
 	first := do[*pb.SearchPartResponse](n, "ann", ask)
 	ask.BeforeSeq = first.Stopped.GetSeq() + 1
 	ask.BeforeComment = first.Stopped.GetComment()
@@ -168,7 +173,11 @@ func TestComments_TribesSharePageBudget(t *testing.T) {
 	n.say("bob", n.group("bob"), 1, "needle in an old chat")
 	for i := range 20 {
 		owner := fmt.Sprint("owner", i)
-		in := do[*pb.CreateTribeResponse](n, owner, &pb.CreateTribeRequest{RequestId: "1", Name: fmt.Sprint("Walks ", i), Visibility: pb.Conversation_PUBLIC}).ConversationId
+		in := do[*pb.CreateTribeResponse](n, owner, &pb.CreateTribeRequest{
+			RequestId:  "1",
+			Name:       fmt.Sprint("Walks ", i),
+			Visibility: pb.Conversation_PUBLIC,
+		}).ConversationId
 		do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
 		for left := 1 + i%2*119; left > 0; left-- { // The quiet ones leave their share to the others.
 			n.say(owner, n.discuss(owner, in, "news", pb.Readers_MEMBERS), 1, map[bool]string{true: "needle", false: "hay"}[left == 1 || left == 55])

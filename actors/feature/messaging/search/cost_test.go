@@ -11,7 +11,10 @@ import (
 
 // effort returns the result of a search, which says what it has read.
 func (n *node) effort(user string, in uint64, words string) entity.Result {
-	call, _ := n.host.Registry.NewInternalCall(entity.UserCaller(n.tenant, user, "phone"), &pb.SearchWithinRequest{ConversationId: in, Filter: &pb.SearchFilter{Words: words}})
+	call, _ := n.host.Registry.NewInternalCall(entity.UserCaller(n.tenant, user, "phone"), &pb.SearchWithinRequest{
+		ConversationId: in,
+		Filter:         &pb.SearchFilter{Words: words},
+	})
 	done := make(chan entity.Result, 1)
 	n.host.Submit(call, func(r entity.Result) { done <- r })
 	return <-done
@@ -126,7 +129,11 @@ func BenchmarkThreads(b *testing.B) {
 	n := newNode(b)
 	author := func(i int) string { return fmt.Sprint("author", i%200) }
 	for t := range 4 {
-		in := do[*pb.CreateTribeResponse](n, "ann", &pb.CreateTribeRequest{RequestId: fmt.Sprint(t), Name: fmt.Sprint("Walks ", t), Visibility: pb.Conversation_PUBLIC}).ConversationId
+		in := do[*pb.CreateTribeResponse](n, "ann", &pb.CreateTribeRequest{
+			RequestId:  fmt.Sprint(t),
+			Name:       fmt.Sprint("Walks ", t),
+			Visibility: pb.Conversation_PUBLIC,
+		}).ConversationId
 		for i := range 200 {
 			do[*pb.JoinResponse](n, author(i), &pb.JoinRequest{ConversationId: in})
 		}

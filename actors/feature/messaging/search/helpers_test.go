@@ -93,7 +93,16 @@ func (n *node) start(withIndex bool) {
 	})
 	n.index, err = storage.OpenScratch(storage.Config{FS: hooked, Dir: "index", Fatal: fatal, Logger: log}, n.db)
 	n.must(err)
-	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, TrustClock: true, Log: log, Tenants: map[string]*policy.Policy{"acme": &n.policy, "other": &n.policy}, Fatal: fatal, IndexPaused: func() bool { return true }}
+	cfg := host.Config{
+		Registry:    reg,
+		Storage:     n.db,
+		Clock:       &n.clock,
+		TrustClock:  true,
+		Log:         log,
+		Tenants:     map[string]*policy.Policy{"acme": &n.policy, "other": &n.policy},
+		Fatal:       fatal,
+		IndexPaused: func() bool { return true },
+	}
 	if withIndex {
 		cfg.Index = slowIndex{n.index, &n.clock}
 		cfg.MaxIndexJobs = n.maxJobs
@@ -193,7 +202,11 @@ func do[Reply proto.Message](n *node, user string, req proto.Message) Reply {
 // group creates an open group with some members. The first one owns it.
 func (n *node) group(members ...string) uint64 {
 	n.requests++
-	id := do[*pb.CreateGroupResponse](n, members[0], &pb.CreateGroupRequest{RequestId: fmt.Sprint(n.requests), Name: "Walks", JoinRule: pb.JoinRule_OPEN}).ConversationId
+	id := do[*pb.CreateGroupResponse](n, members[0], &pb.CreateGroupRequest{
+		RequestId: fmt.Sprint(n.requests),
+		Name:      "Walks",
+		JoinRule:  pb.JoinRule_OPEN,
+	}).ConversationId
 	for _, m := range members[1:] {
 		do[*pb.JoinResponse](n, m, &pb.JoinRequest{ConversationId: id})
 	}

@@ -117,7 +117,11 @@ func (g *randomWorkload) act() {
 func (g *randomWorkload) history(who string) (all []*pb.FoundMessage) {
 	for _, d := range do[*pb.ListDialogsResponse](g.node, who, &pb.ListDialogsRequest{}).Dialogs {
 		for after, more := uint64(0), true; more; {
-			page := do[*pb.HistoryResponse](g.node, who, &pb.HistoryRequest{ConversationId: d.ConversationId, Where: &pb.HistoryRequest_After{After: after}, Limit: 100})
+			page := do[*pb.HistoryResponse](g.node, who, &pb.HistoryRequest{
+				ConversationId: d.ConversationId,
+				Where:          &pb.HistoryRequest_After{After: after},
+				Limit:          100,
+			})
 			for _, e := range page.Events {
 				var sent pb.MessageSent
 				after = e.Seq
@@ -160,7 +164,8 @@ func (g *randomWorkload) compareOne(who string, sought *pb.SearchFilter, all []*
 	want := map[string]bool{}
 	for _, m := range all {
 		lacks := func(words string) bool { return !strings.Contains(" "+m.Excerpt+" ", " "+words+" ") }
-		if !slices.ContainsFunc(wanted, lacks) && (sought.From == "" || m.By == sought.From) && m.At >= sought.Since && (sought.Before == 0 || m.At < sought.Before) {
+		if !slices.ContainsFunc(wanted, lacks) && (sought.From == "" || m.By == sought.From) &&
+			m.At >= sought.Since && (sought.Before == 0 || m.At < sought.Before) {
 			want[m.Excerpt] = true
 		}
 	}

@@ -174,7 +174,13 @@ func named(all []nameCandidate, words *text.Query, next *nameCandidate, owner ui
 }
 
 func nameMatches(p *pb.PersonItem, words *text.Query) bool {
-	_, has := words.Match(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetContactName().GetFirstName(), p.GetContactName().GetLastName()}, " "))
+	_, has := words.Match(strings.Join([]string{
+		p.GetFirstName(),
+		p.GetLastName(),
+		p.GetUsername(),
+		p.GetContactName().GetFirstName(),
+		p.GetContactName().GetLastName(),
+	}, " "))
 	return has
 }
 
@@ -198,7 +204,11 @@ func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersRes
 	if err != nil {
 		return nil, err
 	}
-	list, err := entity.Ask[*pb.MemberIdsResponse](v, &pb.MemberIdsRequest{ConversationId: req.ConversationId, Cursor: req.Cursor, Limit: uint32(namesPerPage(v))})
+	list, err := entity.Ask[*pb.MemberIdsResponse](v, &pb.MemberIdsRequest{
+		ConversationId: req.ConversationId,
+		Cursor:         req.Cursor,
+		Limit:          uint32(namesPerPage(v)),
+	})
 	if err != nil {
 		return nil, err
 	}

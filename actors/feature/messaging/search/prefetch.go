@@ -64,7 +64,8 @@ func (w *scanner) prefetchFilter(intervals []*pb.Interval, before uint64) {
 				if fresh == 0 || !more {
 					return false
 				}
-				fresh, more = fresh-1, yield(seq, author)
+				fresh--
+				more = yield(seq, author)
 				return more
 			})
 			from := max(in.From, first)

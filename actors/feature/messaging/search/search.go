@@ -235,9 +235,15 @@ func (p *page) close(next uint64) *pb.SearchMessagesResponse {
 		p.found = slices.DeleteFunc(p.found, func(m *pb.FoundMessage) bool { return latestFirst(m, end) > 0 })
 	}
 	if len(p.found) > p.limit {
-		p.found, end = p.found[:p.limit], p.found[p.limit-1]
+		end = p.found[p.limit-1]
+		p.found = p.found[:p.limit]
 	}
-	resp := &pb.SearchMessagesResponse{Found: p.found, Fuzzy: p.from.stage == stageFuzzy && len(p.found) > 0, Unindexed: p.unindexed, OlderComments: p.olderComments}
+	resp := &pb.SearchMessagesResponse{
+		Found:         p.found,
+		Fuzzy:         p.from.stage == stageFuzzy && len(p.found) > 0,
+		Unindexed:     p.unindexed,
+		OlderComments: p.olderComments,
+	}
 	stage := p.from.stage
 	if len(p.found) > 0 {
 		stage = max(stage, stageExact)

@@ -45,7 +45,15 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		return nil, err
 	}
 	since := max(sought.Since, req.Since)
-	w := &scanner{v: v, phrases: phrases, kind: sought.Kind, since: since, budget: req.Max, access: r.access, filtered: conversation.HasPosts(v) || conversation.IsThread(v)}
+	w := &scanner{
+		v:        v,
+		phrases:  phrases,
+		kind:     sought.Kind,
+		since:    since,
+		budget:   req.Max,
+		access:   r.access,
+		filtered: conversation.HasPosts(v) || conversation.IsThread(v),
+	}
 	if sought.From != "" {
 		m, _ := conversation.Member(v, sought.From)
 		w.author = m.GetNumber()

@@ -196,7 +196,15 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 		if row.Leaving {
 			continue
 		}
-		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: predatesReclaim(row, author), Refused: row.Refused, Silent: row.WithoutSound}
+		item := &pb.ScheduledItem{
+			Id:      key.Id,
+			Content: row.Content,
+			Reply:   row.Reply,
+			At:      row.At,
+			Stopped: predatesReclaim(row, author),
+			Refused: row.Refused,
+			Silent:  row.WithoutSound,
+		}
 		bytes += entity.EncodedSize(item)
 		if bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
 			resp.More = true

@@ -131,7 +131,9 @@ func expire(tx *entity.Tx, req *pb.ExpireAuditRequest) (*pb.ExpireAuditResponse,
 		}
 		entries.Delete(tx, key)
 		bySubject.Delete(tx, pb.AuditSubjectKey{Subject: e.Subject, Index: key.Index})
-		head.Expired, head.LastExpiredAt, head.LastExpiredDigest = key.Index+1, e.At, digest(e)
+		head.Expired = key.Index + 1
+		head.LastExpiredAt = e.At
+		head.LastExpiredDigest = digest(e)
 		deleted++
 		if deleted == batchSize {
 			tx.TellAtAnonymous(nil, tx.Soon(), req)

@@ -69,7 +69,8 @@ func mayReachStrangers(tx *entity.Tx) bool {
 // requestCheck exempts server keys, whose bots repeat their texts by design.
 func requestCheck(tx *entity.Tx, seq uint64, sent *pb.MessageSent) {
 	sender := tx.Caller()
-	if spamDetection.Of(tx) && sender.User != "" && sender.Key() == "" && !entity.IsBot(sender.User) && utf8.RuneCountInString(conversation.PlainText(sent.GetContent())) >= minTextChars {
+	if spamDetection.Of(tx) && sender.User != "" && sender.Key() == "" && !entity.IsBot(sender.User) &&
+		utf8.RuneCountInString(conversation.PlainText(sent.GetContent())) >= minTextChars {
 		tx.Tell(sender.Ref(), &pb.CheckSpamRequest{ConversationId: tx.Self().ID, Seq: seq})
 	}
 }
@@ -102,7 +103,12 @@ func check(tx *entity.Tx, req *pb.CheckSpamRequest) (*pb.CheckSpamResponse, erro
 		if found.NearCopy {
 			note = "The text is a near copy of confirmed spam."
 		}
-		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.FlagMessageRequest{Seq: req.Seq, Reason: pb.Case_SPAM, Note: note, AboutSender: true})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.FlagMessageRequest{
+			Seq:         req.Seq,
+			Reason:      pb.Case_SPAM,
+			Note:        note,
+			AboutSender: true,
+		})
 	}
 	sentTexts.Put(tx, key, row)
 	return &pb.CheckSpamResponse{}, nil

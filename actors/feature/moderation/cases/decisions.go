@@ -63,7 +63,10 @@ func approve(tx *entity.Tx, req *pb.ApproveCaseRequest) (*pb.ApproveCaseResponse
 	release(c)
 	if req.Reject {
 		err = conversation.ValidateTextField("text", req.Text, trust.MaxTextChars)
-		recordDecision(tx, c, reviewer, "case.reject", &pb.CaseEntry{Type: pb.CaseEntry_REJECTION}, &pb.CaseDecision{Outcome: proposal.Outcome, Statement: req.Text})
+		recordDecision(tx, c, reviewer, "case.reject", &pb.CaseEntry{Type: pb.CaseEntry_REJECTION}, &pb.CaseDecision{
+			Outcome:   proposal.Outcome,
+			Statement: req.Text,
+		})
 	} else if _, err = validate(tx, c, reviewer, proposal); err == nil {
 		err = apply(tx, c, reviewer, "case.approve", proposal)
 	}

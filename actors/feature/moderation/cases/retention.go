@@ -27,7 +27,10 @@ func tick(tx *entity.Tx, _ *pb.TickCaseRequest) (*pb.TickCaseResponse, error) {
 			c.Alert++
 		}
 		if c.Alert == pb.CaseDeadlineAlert_OVERDUE && c.Queue == 0 { // The tribe's moderators did not act.
-			c.Queue, c.TribeId, c.Alert, c.DueAt = pb.StaffMember_MODERATOR, 0, 0, trust.Deadline(tx, c, tx.Now())
+			c.Queue = pb.StaffMember_MODERATOR
+			c.TribeId = 0
+			c.Alert = 0
+			c.DueAt = trust.Deadline(tx, c, tx.Now())
 		}
 		trust.Save(tx, c)
 	}

@@ -24,7 +24,12 @@ var Feature = entity.Feature{Name: "rights", Parts: []entity.Part{
 		Kinds: requests(), Offered: hasAccount, NeedsApproval: trust.IsAboutStaff, Validate: validateCorrection, Apply: applyCorrection,
 	}),
 	trust.DefineOutcome(pb.CaseDecision_ERASE, trust.Outcome{Kinds: requests(), Offered: hasAccount, NeedsApproval: erasureNeedsApproval, Apply: applyErasure}),
-	trust.DefineOutcome(pb.CaseDecision_RESTRICT, trust.Outcome{Kinds: requests(), Offered: hasAccount, NeedsApproval: trust.IsAboutStaff, Apply: applyRestriction}),
+	trust.DefineOutcome(pb.CaseDecision_RESTRICT, trust.Outcome{
+		Kinds:         requests(),
+		Offered:       hasAccount,
+		NeedsApproval: trust.IsAboutStaff,
+		Apply:         applyRestriction,
+	}),
 	entity.Command(restrict),
 	entity.Query(getRestriction),
 	entity.Command(endRestriction),

@@ -65,7 +65,8 @@ func ofUser(v *entity.View, req *pb.UserSanctionsRequest) (*pb.ListSanctionsResp
 	resp.Sanctions, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.Sanction) bool) {
 		for i := offset; i < uint64(len(all)); i++ {
 			s := all[i].CloneVT()
-			s.Reviewer, s.Appealable = 0, requireAppealable(v, s) == nil
+			s.Reviewer = 0
+			s.Appealable = requireAppealable(v, s) == nil
 			if !yield(i+1, s) {
 				return
 			}

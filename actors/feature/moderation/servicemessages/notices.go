@@ -19,7 +19,8 @@ func storeNotice(tx *entity.Tx, req *pb.StoreSecurityNoticeRequest) (*pb.Service
 	}
 	notice := &pb.SecurityNotice{Id: req.Id, Text: req.Text, At: tx.Now().UnixMilli(), EmailPending: securityEmails.Of(tx) && user.Emails.Has(tx)}
 	if req.Kind != pb.AccountNoticeRequest_KIND_UNSPECIFIED {
-		notice.Id, notice.Automatic = uint64(notice.At), true // A time is far above the ID of any service message.
+		notice.Id = uint64(notice.At)
+		notice.Automatic = true // A time is far above the ID of any service message.
 		for notices.Has(tx, pb.SecurityNoticeKey{Id: notice.Id}) {
 			notice.Id++
 		}

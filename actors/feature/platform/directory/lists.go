@@ -79,7 +79,8 @@ func readPage(v *entity.View, list pb.DirectoryItem_List, cursor string, limit u
 	}
 	if len(p.items) > int(limit) {
 		last := p.items[limit-1]
-		p.items, p.cursor = p.items[:limit], entity.JoinCursor(uint64(last.CreatedAt), last.Number)
+		p.items = p.items[:limit]
+		p.cursor = entity.JoinCursor(uint64(last.CreatedAt), last.Number)
 	}
 	return p, nil
 }

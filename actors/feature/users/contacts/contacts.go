@@ -156,7 +156,11 @@ func list(v *entity.View, req *pb.ListContactsRequest) (*pb.ListContactsResponse
 		return nil, err
 	}
 	resp := &pb.ListContactsResponse{}
-	resp.Contacts, resp.Cursor = entity.TakePage(user.Contacts.ScanAfter(v, nil, pb.SavedContactKey{User: after}), limit, func(k pb.SavedContactKey) uint64 { return k.User })
+	resp.Contacts, resp.Cursor = entity.TakePage(
+		user.Contacts.ScanAfter(v, nil, pb.SavedContactKey{User: after}),
+		limit,
+		func(k pb.SavedContactKey) uint64 { return k.User },
+	)
 	return resp, nil
 }
 

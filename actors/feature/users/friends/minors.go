@@ -36,7 +36,11 @@ func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsRespo
 	if req.Friends {
 		people, next.Cursor = user.TakePeople(user.Friends.ScanAfter(tx, nil, pb.FriendKey{User: after}), limit, func(k pb.FriendKey) uint64 { return k.User })
 	} else {
-		people, next.Cursor = user.TakePeople(pending.ScanAfter(tx, nil, pb.PendingFriendKey{User: after}), limit, func(k pb.PendingFriendKey) uint64 { return k.User })
+		people, next.Cursor = user.TakePeople(
+			pending.ScanAfter(tx, nil, pb.PendingFriendKey{User: after}),
+			limit,
+			func(k pb.PendingFriendKey) uint64 { return k.User },
+		)
 		next.Friends = next.Cursor == ""
 	}
 	user.Recheck(tx, tx.Self(), people)

@@ -112,7 +112,9 @@ func (p pair) unfriend() {
 	if p.me.FriendSince != 0 || p.me.AskedUntil != 0 {
 		p.tell(p.other.UserId, p.me.UserId, pb.FriendChanged_NO_FRIEND, nil)
 	}
-	p.me.FriendSince, p.other.FriendSince, p.me.AskedUntil = 0, 0, 0
+	p.me.FriendSince = 0
+	p.other.FriendSince = 0
+	p.me.AskedUntil = 0
 }
 
 func (p pair) tell(to, about string, state pb.FriendChanged_State, request *pb.PendingFriend) {

@@ -58,7 +58,16 @@ func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error
 // card runs on the user whose card is requested.
 func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 	if a := v.Policy().Assistant(req.UserId); a != nil {
-		return &pb.CardResponse{Person: &pb.PersonItem{UserId: a.UserId, FirstName: a.Name, Bio: a.About, MayWrite: true, MayInvite: true, Assistant: true}}, nil
+		return &pb.CardResponse{
+			Person: &pb.PersonItem{
+				UserId:    a.UserId,
+				FirstName: a.Name,
+				Bio:       a.About,
+				MayWrite:  true,
+				MayInvite: true,
+				Assistant: true,
+			},
+		}, nil
 	}
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {
 		return &pb.CardResponse{}, nil // The user does not exist, or another ID hashes to the same number.

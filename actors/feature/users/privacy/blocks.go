@@ -69,6 +69,10 @@ func listBlocked(v *entity.View, req *pb.ListBlockedRequest) (*pb.ListBlockedRes
 		return nil, err
 	}
 	resp := &pb.ListBlockedResponse{}
-	resp.People, resp.Cursor = entity.TakePage(user.Blocked.ScanAfter(v, nil, pb.BlockedPersonKey{User: after}), limit, func(k pb.BlockedPersonKey) uint64 { return k.User })
+	resp.People, resp.Cursor = entity.TakePage(
+		user.Blocked.ScanAfter(v, nil, pb.BlockedPersonKey{User: after}),
+		limit,
+		func(k pb.BlockedPersonKey) uint64 { return k.User },
+	)
 	return resp, nil
 }
