@@ -398,7 +398,8 @@ func (t *Tenant) caller(claims jwt.MapClaims) (entity.Caller, *entity.Error) {
 		return none, errTokenClaimInvalid.With("sub", "is missing or not valid: "+entity.UserIDRule)
 	}
 	if entity.IsAutomated(user) {
-		return none, errTokenClaimInvalid.With("sub", `must not start with "`+entity.AssistantPrefix+`" or "`+entity.BotPrefix+`", which are reserved for assistants and bots`)
+		return none, errTokenClaimInvalid.With("sub",
+			`must not start with "`+entity.AssistantPrefix+`" or "`+entity.BotPrefix+`", which are reserved for assistants and bots`)
 	}
 	device, _, err := stringClaim(claims, "device")
 	if err != nil {

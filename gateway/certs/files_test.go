@@ -45,7 +45,11 @@ func TestFiles_ReloadOnChange(t *testing.T) {
 			{"half a certificate", pair{next.cert[:len(next.cert)/2], next.key}, "has no certificate in PEM format, or is truncated"},
 			{"an empty key", pair{next.cert, nil}, "has no private key in PEM"},
 			{"half a key", pair{next.cert, next.key[:len(next.key)/2]}, "has no private key in PEM"},
-			{"one that has ended", newPair(t, "x", newKey(t), time.Now().Add(-time.Minute)), "the certificate expired on 1999-12-31 23:59 UTC, so clients will reject it: renew it"},
+			{
+				"one that has ended",
+				newPair(t, "x", newKey(t), time.Now().Add(-time.Minute)),
+				"the certificate expired on 1999-12-31 23:59 UTC, so clients will reject it: renew it",
+			},
 			{"one that is not valid yet", newPair(t, "x", newKey(t), time.Now().Add(9*time.Hour), func(c *x509.Certificate) {
 				c.NotBefore = time.Now().Add(8 * time.Hour)
 			}), "is not valid before 2000-01-01 08:00 UTC"},
@@ -54,7 +58,10 @@ func TestFiles_ReloadOnChange(t *testing.T) {
 			look()
 			got := servedName(t, s, "")
 			text := log.take()
-			if got != "first.example" || strings.Count(text, "\n") != 1 || !strings.Contains(text, "keeping the previous certificate") || !strings.Contains(text, c.want) {
+			if got != "first.example" ||
+				strings.Count(text, "\n") != 1 ||
+				!strings.Contains(text, "keeping the previous certificate") ||
+				!strings.Contains(text, c.want) {
 				t.Errorf("%s: %s is shown, and the log says\n%swant one line with %q", c.name, got, text, c.want)
 			}
 		}

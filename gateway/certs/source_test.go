@@ -66,7 +66,12 @@ func TestSource_AllKeyTypes(t *testing.T) {
 		roots := x509.NewCertPool()
 		roots.AppendCertsFromPEM(pair.cert)
 		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
-			state, err := handshake(addr, &tls.Config{ServerName: "chat.example.com", RootCAs: roots, MaxVersion: version, NextProtos: []string{"h2", "http/1.1"}})
+			state, err := handshake(addr, &tls.Config{
+				ServerName: "chat.example.com",
+				RootCAs:    roots,
+				MaxVersion: version,
+				NextProtos: []string{"h2", "http/1.1"},
+			})
 			if err != nil || state.Version != version || state.NegotiatedProtocol != "http/1.1" {
 				t.Errorf("%s: version %x, protocol %q, %v", name, state.Version, state.NegotiatedProtocol, err)
 			}

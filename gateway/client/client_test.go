@@ -20,7 +20,8 @@ import (
 func TestCall_UnknownOutcomeIsNotARefusal(t *testing.T) {
 	for code, refused := range map[string]bool{"overloaded": true, "unknown": false} {
 		var e *Error
-		if err := convertError(&transport.Error{Code: code, Message: "a sentence"}); errors.As(err, &e) != refused || !strings.Contains(err.Error(), "a sentence") {
+		err := convertError(&transport.Error{Code: code, Message: "a sentence"})
+		if errors.As(err, &e) != refused || !strings.Contains(err.Error(), "a sentence") {
 			t.Errorf("%v is the error %T: %v", code, err, err)
 		}
 	}

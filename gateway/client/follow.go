@@ -167,7 +167,8 @@ func (t *logTailer) begin(at transport.Subscription) error {
 		t.pos = at.Seq
 	case t.positioned:
 		if at.Seq > t.pos {
-			t.Note(fmt.Sprintf("events %d to %d cannot be replayed, because there are too many or they were deleted; use Messages.History to fetch the messages", t.pos+1, at.Seq))
+			t.Note(fmt.Sprintf("events %d to %d cannot be replayed, because there are too many or they were deleted; use Messages.History to fetch the messages",
+				t.pos+1, at.Seq))
 		}
 		t.pos = at.Seq
 	case t.Since >= 0 && uint64(t.Since) > at.Seq:

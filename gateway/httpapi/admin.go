@@ -265,8 +265,11 @@ func (i *InternalServer) actions() map[string]action {
 			n, err := a.ReplayDeadLetters()
 			return ReplayResult{n}, err
 		}},
-		adminPath + "export":         {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
-		adminPath + "token":          {verb: fasthttp.MethodPost, by: JSONHandler(func(operator string, req TokenRequest) (Token, error) { return a.Token(operator, req) })},
+		adminPath + "export": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
+		adminPath + "token": {
+			verb: fasthttp.MethodPost,
+			by:   JSONHandler(func(operator string, req TokenRequest) (Token, error) { return a.Token(operator, req) }),
+		},
 		adminPath + "clock":          {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Clock(), nil }},
 		adminPath + "clock/accept":   {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock() }},
 		adminPath + "cluster":        {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Cluster(ClusterRequest{}) }},

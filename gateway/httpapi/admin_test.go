@@ -140,7 +140,13 @@ func TestAdmin_Actions(t *testing.T) {
 		{"GET", "/admin/clock", ``, 200, `{"time":"2026-03-01T12:00:00Z","machine":"2031-03-01T12:00:00Z","followed":false}`},
 		{"GET", "/admin/clock/accept", ``, 405, "only POST"},
 		{"POST", "/admin/clock/accept", `{}`, 200, `{"time":"2031-03-01T12:00:00Z","machine":"2031-03-01T12:00:00Z","followed":true}`},
-		{"POST", "/admin/tail", `{"who":"x","after":6}`, 200, `{"events":[{"tenant":"acme","conversation_id":7,"event":{"type":"MessageSent"}}],"after":7,"tenants":0}`},
+		{
+			"POST",
+			"/admin/tail",
+			`{"who":"x","after":6}`,
+			200,
+			`{"events":[{"tenant":"acme","conversation_id":7,"event":{"type":"MessageSent"}}],"after":7,"tenants":0}`,
+		},
 		{"POST", "/admin/tail", `{}`, 400, "any text"},
 		{"GET", "/admin/", ``, 404, "/healthz"},
 	} {

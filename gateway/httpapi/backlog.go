@@ -51,9 +51,11 @@ func (c *conn) setBacklog(bytes int) {
 		return
 	}
 	if c.backlog.element == nil {
-		c.backlog.bytes, c.backlog.element = 0, l.backlog.conns.Add(c, c.prefix)
+		c.backlog.bytes = 0
+		c.backlog.element = l.backlog.conns.Add(c, c.prefix)
 	}
-	l.backlog.bytes, c.backlog.bytes = l.backlog.bytes+bytes-c.backlog.bytes, bytes
+	l.backlog.bytes += bytes - c.backlog.bytes
+	c.backlog.bytes = bytes
 	for l.backlog.bytes > maxBacklog && l.backlog.bytes > bytes { // A single body may exceed the limit.
 		l.evict(l.backlog.conns.Next())
 	}

@@ -89,7 +89,8 @@ func (i *InternalServer) addConsole() error {
 	i.acts[adminPath+"console"] = action{verb: fasthttp.MethodPost, by: JSONHandler(i.sessions.issue)}
 	return walkPage(c.Files, func(name string, file func(*Exchange) *Problem) {
 		serve := func(ctx *fasthttp.RequestCtx) { file(&Exchange{Ctx: ctx}) }
-		i.pages[ConsolePath+name], i.pages[strings.TrimSuffix(ConsolePath+name, "/")] = serve, serve
+		i.pages[ConsolePath+name] = serve
+		i.pages[strings.TrimSuffix(ConsolePath+name, "/")] = serve
 	})
 }
 
@@ -156,7 +157,9 @@ func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *Problem {
 		p.until = time.Time{}
 		return ProblemOf(errConsoleLinkReused)
 	}
-	p.cookie, p.pageSecret, p.until = rand.Text(), rand.Text(), ps.now().Add(sessionTTL)
+	p.cookie = rand.Text()
+	p.pageSecret = rand.Text()
+	p.until = ps.now().Add(sessionTTL)
 	setConsoleCookie(ctx, p.cookie, sessionTTL)
 	sendJSON(ctx, page(map[string]string{"session": p.pageSecret}))
 	return nil
@@ -192,7 +195,9 @@ func same(secret string, sent []byte) bool {
 
 // isLocal reports whether a request came directly from this machine, without a proxy.
 func isLocal(ctx *fasthttp.RequestCtx) bool {
-	passedOn := slices.ContainsFunc([]string{"Forwarded", "X-Forwarded-For", "X-Real-Ip"}, func(name string) bool { return len(ctx.Request.Header.Peek(name)) > 0 })
+	passedOn := slices.ContainsFunc([]string{"Forwarded", "X-Forwarded-For", "X-Real-Ip"}, func(name string) bool {
+		return len(ctx.Request.Header.Peek(name)) > 0
+	})
 	return !passedOn && (ctx.RemoteIP().IsLoopback() || ctx.RemoteIP().Equal(ctx.LocalIP()))
 }
 

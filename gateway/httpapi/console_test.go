@@ -34,7 +34,8 @@ func (u *consoleUser) opens(link ConsoleLink, fields ...string) *consoleUser {
 	}
 	u.serve(ctx)
 	var got struct{ Session string }
-	if c, err := http.ParseSetCookie(string(ctx.Response.Header.PeekCookie(consoleCookie(ctx)))); err == nil && json.Unmarshal(ctx.Response.Body(), &got) == nil {
+	if c, err := http.ParseSetCookie(string(ctx.Response.Header.PeekCookie(consoleCookie(ctx)))); err == nil &&
+		json.Unmarshal(ctx.Response.Body(), &got) == nil {
 		u.cookie = c.Value
 		u.half = got.Session
 	}

@@ -54,8 +54,9 @@ type (
 // NewForwarder returns a Forwarder that reaches nodes through dial. Each connection carries the requests of
 // one client's IP address.
 func NewForwarder(cfg Config, dial func(ctx context.Context, client netip.Addr) (net.Conn, error), metrics prometheus.Registerer) (f *Forwarder, err error) {
-	f, discard := &Forwarder{cfg: cfg}, log.New(io.Discard, "", 0) // Errors can contain URLs, and therefore tokens.
-	f.busy = limiter.NewTenantPool(busyConfig(cfg.MaxConns))       // A gateway cannot tell the tenants of requests apart.
+	f = &Forwarder{cfg: cfg}
+	discard := log.New(io.Discard, "", 0)                    // Errors can contain URLs, and therefore tokens.
+	f.busy = limiter.NewTenantPool(busyConfig(cfg.MaxConns)) // A gateway cannot tell the tenants of requests apart.
 	f.transport = &http.Transport{
 		DisableCompression: true, MaxIdleConns: maxIdleTunnels, MaxIdleConnsPerHost: maxIdlePerClient, IdleConnTimeout: tunnelIdleTimeout,
 		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
@@ -147,7 +148,9 @@ func returnToLoop(w http.ResponseWriter, r *http.Request, origin upgradable) {
 // header is unchanged.
 func (f *Forwarder) rewrite(r *httputil.ProxyRequest) {
 	client := f.clientOf(r.In)
-	r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.RawQuery = "http", netip.AddrPortFrom(client, 80).String(), r.In.URL.RawQuery
+	r.Out.URL.Scheme = "http"
+	r.Out.URL.Host = netip.AddrPortFrom(client, 80).String()
+	r.Out.URL.RawQuery = r.In.URL.RawQuery
 	r.Out.Header.Set("X-Forwarded-For", client.String()) // Some routes are only for requests that no proxy has forwarded.
 }
 

@@ -70,7 +70,8 @@ func TestFraming_PreventsSmuggling(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
 	const get = "GET / HTTP/1.1\r\nHost: x\r\n"
-	post := "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer " + fx.token(t, "one", "ann", "phone") + "\r\n"
+	post := "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer " +
+		fx.token(t, "one", "ann", "phone") + "\r\n"
 	chunks := post + "Transfer-Encoding: chunked\r\n\r\n"
 	whole := fmt.Sprintf("%x\r\n%s\r\n", len(hello), hello)
 	n := len(hello)
@@ -88,7 +89,11 @@ func TestFraming_PreventsSmuggling(t *testing.T) {
 		{"a request after the chunks", chunks + whole + "0\r\n\r\n" + smuggled, []int{200}},
 		{"a request after one without a body", get + "\r\n" + smuggled, []int{200}},
 		{"a request after one in chunks without a body", get + "Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n" + smuggled, []int{200}},
-		{"a request after one that is refused", strings.Replace(post, "Bearer", "Basic", 1) + fmt.Sprintf("Content-Length: %d\r\n\r\n", n) + hello + smuggled, []int{401}},
+		{
+			"a request after one that is refused",
+			strings.Replace(post, "Bearer", "Basic", 1) + fmt.Sprintf("Content-Length: %d\r\n\r\n", n) + hello + smuggled,
+			[]int{401},
+		},
 
 		{"a body that ends early", post + "Content-Length: 5\r\n\r\nab", []int{400}},
 		{"a body that does not begin", post + "Content-Length: 5\r\n\r\n", []int{400}},

@@ -53,7 +53,12 @@ func (s *Server) callHandler(x *Exchange, req proto.Message) (proto.Message, *Pr
 	if err := x.route.method.CheckCaller(x.Caller); err != nil {
 		return nil, ProblemOf(err)
 	}
-	info := &RequestInfo{Caller: x.Caller, From: x.ClientIP(), Host: x.Host(), Cookie: func(name string) string { return string(x.Ctx.Request.Header.Cookie(name)) }}
+	info := &RequestInfo{
+		Caller: x.Caller,
+		From:   x.ClientIP(),
+		Host:   x.Host(),
+		Cookie: func(name string) string { return string(x.Ctx.Request.Header.Cookie(name)) },
+	}
 	service, _, _ := strings.Cut(x.route.method.Name, ".")
 	handler := s.handlers[service]
 	if handler == nil {
@@ -61,7 +66,9 @@ func (s *Server) callHandler(x *Exchange, req proto.Message) (proto.Message, *Pr
 		return nil, ProblemOf(entity.ErrInternal)
 	}
 	if !x.route.method.Open {
-		info.Header, info.MayRead, info.Allowed = x.Header, x.MayRead(), x.AccessCheck()
+		info.Header = x.Header
+		info.MayRead = x.MayRead()
+		info.Allowed = x.AccessCheck()
 	}
 	reply, err := handler.Answer(info, req)
 	if info.SetCookie != nil {

@@ -145,7 +145,8 @@ func start(tb testing.TB, change func(*Config)) *fixture {
 // listen serves fx.server until the test ends.
 func (fx *fixture) listen(tb testing.TB, ln net.Listener) {
 	tb.Helper()
-	fx.ln, fx.addr = ln, ln.Addr().String()
+	fx.ln = ln
+	fx.addr = ln.Addr().String()
 	go func() { fx.served <- fx.server.Serve(ln) }()
 	tb.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
@@ -179,8 +180,15 @@ func prepare(tb testing.TB, change func(*Config)) *fixture {
 		change(&cfg)
 	}
 	fx.server, err = New(cfg, Deps{
-		Registry: registry(tb), Submitter: fx.node, Tokens: auth.NewCache(verifier, auth.DefaultCacheSize), Policy: fx.policyOf,
-		Requests: fx.requests, SignOuts: func(entity.Caller) uint32 { return fx.signOuts.Load() }, Now: fx.now, Metrics: fx.metrics, Log: slog.New(slog.NewTextHandler(fx.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Registry:  registry(tb),
+		Submitter: fx.node,
+		Tokens:    auth.NewCache(verifier, auth.DefaultCacheSize),
+		Policy:    fx.policyOf,
+		Requests:  fx.requests,
+		SignOuts:  func(entity.Caller) uint32 { return fx.signOuts.Load() },
+		Now:       fx.now,
+		Metrics:   fx.metrics,
+		Log:       slog.New(slog.NewTextHandler(fx.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
 	if err != nil {
 		tb.Fatal(err)

@@ -114,7 +114,8 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 		srv.ReadBufferSize = maxHeaderBytes // A browser sends the console the cookies of every app on its host.
 		return newBaseServer(srv, limits{conns: most}, connMetrics)
 	}
-	i.address, i.socket = newServer(InternalConns-operatorConns, false), newServer(operatorConns, true)
+	i.address = newServer(InternalConns-operatorConns, false)
+	i.socket = newServer(operatorConns, true)
 	return i, nil
 }
 
@@ -229,7 +230,8 @@ func (i *InternalServer) readyz(ctx *fasthttp.RequestCtx) {
 	for _, c := range i.deps.Checks {
 		answer.Checks[c.Name] = "ok"
 		if err := c.Ready(); err != nil {
-			answer.Ready, answer.Checks[c.Name] = answer.Ready && c.Warns, err.Error()
+			answer.Ready = answer.Ready && c.Warns
+			answer.Checks[c.Name] = err.Error()
 		}
 	}
 	if !answer.Ready {

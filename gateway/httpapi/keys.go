@@ -36,7 +36,8 @@ func (x *Exchange) AuthenticateKey(tenant string, hash []byte) *Problem {
 // CallWithKey runs a public method with the request's server key, as user or, if user is empty, as the
 // tenant. The same scopes and requirements apply as under /v1/. It is safe for concurrent use.
 func (x *Exchange) CallWithKey(user string, req proto.Message) (proto.Message, *Problem) {
-	s, inner := x.server, *x
+	s := x.server
+	inner := *x
 	inner.route = s.methodRoutes[string(proto.MessageName(req))]
 	if inner.route == nil {
 		panic(fmt.Sprintf("%T is not the request of a public method", req))
@@ -101,7 +102,12 @@ func (s *Server) serverKey(x *Exchange, tenant string, hash []byte) (entity.Tena
 		return 0, nil, unknown
 	}
 	from := x.ClientIP()
-	reply, p := s.await(&entity.Call{Method: s.registry.ByName("ServerKeys.List"), To: entity.TenantRef(t), Caller: ratelimit.AnonymousCaller(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
+	reply, p := s.await(&entity.Call{
+		Method: s.registry.ByName("ServerKeys.List"),
+		To:     entity.TenantRef(t),
+		Caller: ratelimit.AnonymousCaller(t, from),
+		Req:    &pb.ListKeysRequest{Hash: hash},
+	}, 0)
 	if p != nil {
 		return 0, nil, p
 	}
@@ -123,7 +129,12 @@ func (s *Server) recordImpersonation(x *Exchange) (limited bool, p *Problem) {
 		return false, nil
 	}
 	m := x.route.method
-	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Users.ActAs"), To: x.Caller.Ref(), Caller: x.Caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
+	reply, p := s.await(&entity.Call{
+		Method: s.registry.ByName("Users.ActAs"),
+		To:     x.Caller.Ref(),
+		Caller: x.Caller,
+		Req:    &pb.ActAsUserRequest{Method: m.Name},
+	}, 0)
 	if restricted := auth.Required(reply); restricted != nil && !m.Always && (m.AsUser == pb.Op_READ || m.AsUser == pb.Op_WRITE) {
 		return false, ProblemOf(restricted)
 	}

@@ -35,7 +35,8 @@ func newConnMetrics(r prometheus.Registerer, name, listener string) (connMetrics
 			Name: "kith_" + name + "_connections_refused_total", Help: "Connections that " + listener + " rejected because a connection limit was reached.",
 		}),
 		evicted: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_" + name + "_displaced_total", Help: "Idle, unauthenticated or stalled connections that " + listener + " evicted to make room for new ones.",
+			Name: "kith_" + name + "_displaced_total",
+			Help: "Idle, unauthenticated or stalled connections that " + listener + " evicted to make room for new ones.",
 		}),
 	}
 	return c, errors.Join(r.Register(c.open), r.Register(c.rejected), r.Register(c.evicted))

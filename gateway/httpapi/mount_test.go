@@ -41,7 +41,8 @@ func wantResponse(t *testing.T, resp *http.Response, want string) {
 func TestMount_MostSpecificRouteWins(t *testing.T) {
 	t.Parallel()
 	routes := []httpapi.Route{
-		echo("/{a}/{app}/{b...}"), echo("/{a}/{app}/users/{b}"), echo("/bot{a}/{b}"), echo("/file/bot{a}/{b...}"), echo("/t/{a...}"), echo("/t/{a}"), echo("/t/x"),
+		echo("/{a}/{app}/{b...}"), echo("/{a}/{app}/users/{b}"), echo("/bot{a}/{b}"), echo("/file/bot{a}/{b...}"),
+		echo("/t/{a...}"), echo("/t/{a}"), echo("/t/x"),
 	}
 	for range 2 {
 		slices.Reverse(routes)

@@ -89,7 +89,8 @@ func (p *Problem) log(log *slog.Logger, method string) {
 	if p.Status == fasthttp.StatusInternalServerError || p.Status == fasthttp.StatusGatewayTimeout {
 		level = slog.LevelWarn
 	}
-	log.Log(context.Background(), level, "http request failed", "method", method, "status", p.Status, "code", p.Code, "reason", p.Reason, "instance", p.Instance)
+	log.Log(context.Background(), level, "http request failed",
+		"method", method, "status", p.Status, "code", p.Code, "reason", p.Reason, "instance", p.Instance)
 }
 
 // TooManyRequests returns a rate limit error with Retry-After set to wait.

@@ -46,10 +46,14 @@ func TestRateLimit_UsernameLookups(t *testing.T) {
 		}
 		return heard
 	}
-	if n := tries("Profiles.Find", `{"username":"someone"}`, 50) + tries("Search.Names", `{"words":" @\u212aim "}`, 50) + tries("Profiles.ClaimName", `{"username":"someone"}`, 1); n != 90 {
+	if n := tries("Profiles.Find", `{"username":"someone"}`, 50) +
+		tries("Search.Names", `{"words":" @\u212aim "}`, 50) +
+		tries("Profiles.ClaimName", `{"username":"someone"}`, 1); n != 90 {
 		t.Errorf("%d tries were heard, want 90", n)
 	}
-	if n := tries("Search.Names", `{"words":"ann lee"}`, 1) + tries("Search.Names", `{"words":"аня"}`, 1) + tries("Search.Names", `{"words":"ann","cursor":"1.1"}`, 1); n != 3 {
+	if n := tries("Search.Names", `{"words":"ann lee"}`, 1) +
+		tries("Search.Names", `{"words":"аня"}`, 1) +
+		tries("Search.Names", `{"words":"ann","cursor":"1.1"}`, 1); n != 3 {
 		t.Errorf("%d of 3 searches that try no username were heard", n)
 	}
 	fx.mu.Lock()
@@ -224,8 +228,16 @@ func TestRateLimit_SearchHasOwnBucket(t *testing.T) {
 	for _, ask := range []struct {
 		method  string
 		refused bool
-	}{{"Search.Messages", false}, {"Search.Within", true}, {"Search.Names", true}, {"Dialogs.List", false}, {"Messages.History", true}, {"Messages.Send", false}} {
-		if resp, _ := do(t, fx.request(t, ask.method, "{}")); (resp.StatusCode == http.StatusTooManyRequests) != ask.refused || resp.StatusCode == http.StatusNotFound {
+	}{
+		{"Search.Messages", false},
+		{"Search.Within", true},
+		{"Search.Names", true},
+		{"Dialogs.List", false},
+		{"Messages.History", true},
+		{"Messages.Send", false},
+	} {
+		resp, _ := do(t, fx.request(t, ask.method, "{}"))
+		if (resp.StatusCode == http.StatusTooManyRequests) != ask.refused || resp.StatusCode == http.StatusNotFound {
 			t.Errorf("%s: %s", ask.method, resp.Status)
 		}
 	}

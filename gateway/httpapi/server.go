@@ -97,7 +97,8 @@ func New(cfg Config, deps Deps) (*Server, error) {
 		return nil, err
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
-	s.chain = s.withMetrics(s.withProblems(s.WithRecovery(s.withHeaders(s.withFramingCheck(s.withUpgrade(s.withRoute(s.withClientLimit(s.withCORS(s.dispatch)))))))))
+	s.chain = s.withMetrics(s.withProblems(s.WithRecovery(s.withHeaders(s.withFramingCheck(
+		s.withUpgrade(s.withRoute(s.withClientLimit(s.withCORS(s.dispatch)))))))))
 	s.clients = ratelimit.NewAddresses(s.cfg.MaxConnsPerIP)
 	s.busy = s.requests.Tenants.Limiter().NewPool(busyConfig(s.cfg.MaxConns))
 	s.base = newBaseServer(s.settings(), limits{s.cfg.MaxConns, s.cfg.Proxies}, m.connMetrics)

@@ -73,7 +73,8 @@ func TestStatic_CacheHeaders(t *testing.T) {
 		if got := [2]string{resp.Header.Get("Content-Type"), resp.Header.Get("Cache-Control")}; got != want || len(body) == 0 {
 			t.Errorf("%s: %v with %d bytes, want %v", path, got, len(body), want)
 		}
-		if policy := resp.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "default-src 'none'") || !strings.Contains(policy, "frame-ancestors 'none'") {
+		policy := resp.Header.Get("Content-Security-Policy")
+		if !strings.Contains(policy, "default-src 'none'") || !strings.Contains(policy, "frame-ancestors 'none'") {
 			t.Errorf("%s: the policy is %q", path, policy)
 		}
 		head, none := fx.get(t, http.MethodHead, path)

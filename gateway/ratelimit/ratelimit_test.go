@@ -99,7 +99,15 @@ func TestAddresses_LimitsConnections(t *testing.T) {
 	for _, c := range []struct {
 		ip   string
 		want bool
-	}{{"192.0.2.1", true}, {"192.0.2.1", true}, {"192.0.2.1", false}, {"192.0.2.2", true}, {"2001:db8::1", true}, {"2001:db8::2", true}, {"2001:db8::3", false}} {
+	}{
+		{"192.0.2.1", true},
+		{"192.0.2.1", true},
+		{"192.0.2.1", false},
+		{"192.0.2.2", true},
+		{"2001:db8::1", true},
+		{"2001:db8::2", true},
+		{"2001:db8::3", false},
+	} {
 		if got := a.Take(AddressOf(of(c.ip))); got != c.want {
 			t.Errorf("Take(%s) = %v, want %v", c.ip, got, c.want)
 		}

@@ -233,7 +233,8 @@ func (t *cardTracker) drop(f *cardSubscription) {
 	all := t.of[person]
 	i := slices.Index(all, f)
 	last := len(all) - 1
-	all[i], all[last] = all[last], nil
+	all[i] = all[last]
+	all[last] = nil
 	t.of[person] = all[:last]
 	if last == 0 {
 		delete(t.of, person)
@@ -339,7 +340,9 @@ func (t *cardTracker) begin(by *viewer) (q cardQuery, ok bool) {
 	if len(q.follows) == 0 {
 		return cardQuery{}, false
 	}
-	q.by, q.requested, by.inFlight = by, by.waiting > 0, true
+	q.by = by
+	q.requested = by.waiting > 0
+	by.inFlight = true
 	if !q.requested {
 		t.inFlight++
 	}

@@ -243,7 +243,8 @@ func (s *Session) readFor(r logRead) *channel {
 // advance moves a channel past the queued events of a page. The caller holds mu.
 func (s *Session) advance(c *channel, r logRead, page entity.Page, taken int) {
 	if taken > 0 {
-		c.pos, c.used = page.Events[taken-1].Seq, s.nextActivity()
+		c.pos = page.Events[taken-1].Seq
+		c.used = s.nextActivity()
 	}
 	if taken < len(page.Events) {
 		s.page = uint8(taken)

@@ -270,7 +270,8 @@ func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool 
 		c.pos = e.Seq - 1
 	}
 	next := c.stage != stageRequested && !c.needsRecheck && !c.lags() && e.Seq == c.pos+1 && s.state == connected
-	c.head, c.ending = e.Seq, e.IsLastFor(s.caller.Number)
+	c.head = e.Seq
+	c.ending = e.IsLastFor(s.caller.Number)
 	sent := next && s.send(c, e, f)
 	s.behind = s.behind || !sent || c.ending
 	return sent
@@ -307,7 +308,8 @@ func (s *Session) send(c *channel, e *entity.Event, f *wire.Frame) bool {
 		return false
 	}
 	s.out.append(frame, 1)
-	c.pos, c.used = e.Seq, s.nextActivity()
+	c.pos = e.Seq
+	c.used = s.nextActivity()
 	if c.id == 0 {
 		s.onUserEvent(e)
 	}

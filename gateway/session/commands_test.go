@@ -103,7 +103,11 @@ func TestCommands_Misuse(t *testing.T) {
 	t.Run("commands that are sent along with connect run after it, in order", func(t *testing.T) {
 		fx := newFixture(t)
 		fc := fx.open(wire.JSON)
-		fc.send(fc.connectCommand("ann"), &protocol.Command{Id: 7, History: &protocol.HistoryRequest{}}, &protocol.Command{Id: 8, Ping: &protocol.PingRequest{}})
+		fc.send(
+			fc.connectCommand("ann"),
+			&protocol.Command{Id: 7, History: &protocol.HistoryRequest{}},
+			&protocol.Command{Id: 8, Ping: &protocol.PingRequest{}},
+		)
 		expect(t, fc.got())
 		fx.settle()
 		expect(t, fc.got(), "connected u:ann@1", "error 108", "pinged")

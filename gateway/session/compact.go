@@ -99,7 +99,14 @@ func (s *Session) expandChannel(i int) *channel {
 // position have been published. revision identifies the commit of the event at c.pos. It invalidates c.
 // The caller holds mu.
 func (s *Session) tryCompact(c *channel, revision uint64) {
-	if c.id == 0 || !c.id.fitsCompact() || c.stage != stageKnown || c.watched || c.ending || c.needsRecheck || c.lags() || revision > s.hub.backend.Published(c.id.of(s.caller.Tenant)) {
+	if c.id == 0 ||
+		!c.id.fitsCompact() ||
+		c.stage != stageKnown ||
+		c.watched ||
+		c.ending ||
+		c.needsRecheck ||
+		c.lags() ||
+		revision > s.hub.backend.Published(c.id.of(s.caller.Tenant)) {
 		return
 	}
 	i, _ := s.search(c.id)

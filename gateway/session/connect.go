@@ -161,7 +161,8 @@ func (s *Session) parseClientInfo(req *protocol.ConnectRequest) (*pb.ConnectDevi
 	var d clientInfo
 	if len(req.Data) > 0 {
 		if err := json.Unmarshal(req.Data, &d); err != nil {
-			return nil, wire.Dialect{}, entity.ErrFieldInvalid.With("data", "must be a JSON object with the optional string fields model, os, sdk, app, network_type, carrier and payload")
+			return nil, wire.Dialect{}, entity.ErrFieldInvalid.With("data",
+				"must be a JSON object with the optional string fields model, os, sdk, app, network_type, carrier and payload")
 		}
 	}
 	if d.SDK == "" {
@@ -437,7 +438,9 @@ func (s *Session) setPosition(p entity.Position, request *protocol.SubscribeRequ
 		s.forget(c)
 		return nil
 	}
-	c.pos, c.head, c.used = pos, head, s.nextActivity()
+	c.pos = pos
+	c.head = head
+	c.used = s.nextActivity()
 	c.stage = stageKnown
 	c.ending = ended
 	c.noteEnd(p)

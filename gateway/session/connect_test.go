@@ -35,7 +35,10 @@ func TestConnect_Positions(t *testing.T) {
 	})
 	t.Run("a channel that cannot be recovered begins at the head", func(t *testing.T) {
 		var log bytes.Buffer
-		fx := newFixture(t, func(c *Config) { c.MaxRecover, c.Log = 3, slog.New(slog.NewTextHandler(&log, nil)) })
+		fx := newFixture(t, func(c *Config) {
+			c.MaxRecover = 3
+			c.Log = slog.New(slog.NewTextHandler(&log, nil))
+		})
 		fx.conversation(5, 4, "ann")
 		fx.conversation(6, 4, "ann")
 		fx.conversation(7, 4, "ann")

@@ -222,7 +222,8 @@ func (fx *fixture) Replay(viewer entity.Caller, _ func() bool, ref entity.Ref, a
 }
 
 func (fx *fixture) replay(viewer entity.Caller, ref entity.Ref, after uint64, limit int) entity.Page {
-	l, p := fx.logs[ref], fx.position(viewer, ref)
+	l := fx.logs[ref]
+	p := fx.position(viewer, ref)
 	if p.Err != nil {
 		return entity.Page{Err: p.Err}
 	}

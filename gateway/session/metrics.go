@@ -84,7 +84,10 @@ func newMetrics(cfg Config) *metrics {
 		channelsDropped: counter("channels_dropped_total", "Channels evicted because a session reached its channel limit."),
 		channelsBroken:  counter("channels_broken_total", "Channels removed because their log could not be read."),
 
-		ahead: counter("clients_ahead_total", "Client positions beyond the end of a log. An increase may mean that the server was rolled back to an older snapshot."),
+		ahead: counter(
+			"clients_ahead_total",
+			"Client positions beyond the end of a log. An increase may mean that the server was rolled back to an older snapshot.",
+		),
 
 		watched:         counter("watches_total", "Successful subscribe commands."),
 		searches:        counter("holder_searches_total", "Scans of all sessions to build a conversation's subscriber index."),

@@ -86,8 +86,11 @@ func (h *Hub) ApplyRemotePresence(m entity.PresenceChange) {
 	}
 	if !m.Left {
 		r.nodes[k]++
-	} else if r.nodes[k]--; r.nodes[k] == 0 {
-		delete(r.nodes, k)
+	} else {
+		r.nodes[k]--
+		if r.nodes[k] == 0 {
+			delete(r.nodes, k)
+		}
 	}
 	r.mu.Unlock()
 	h.cards.markChanged(k)

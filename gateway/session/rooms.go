@@ -101,7 +101,9 @@ func (all *rooms) seat(ref entity.Ref, number uint64, user string) *occupant {
 		r.tickets++
 		r.joined++
 		o = &occupant{Occupant: entity.Occupant{User: user, JoinOrder: r.tickets}}
-		r.occupants, r.byNumber[number], all.changed[ref] = append(r.occupants, o), o, r
+		r.occupants = append(r.occupants, o)
+		r.byNumber[number] = o
+		all.changed[ref] = r
 	}
 	return o
 }
@@ -210,7 +212,8 @@ func (all *rooms) round(now time.Time) map[entity.Ref]*pb.RoomOccupancy {
 // Only occupants receive it, or else any room admin could send signals to any user. The caller holds mu.
 func (s *Session) onRoomStatus(ref entity.Ref, changed *pb.RoomStatusChanged) bool {
 	c := s.find(ref)
-	if changed.Kind != pb.RoomStatus_MUTED && changed.Kind != pb.RoomStatus_ALLOWED { // An admin receives everyone's messages and may be a minor, so recheck access.
+	// An admin receives everyone's messages and may be a minor, so recheck access.
+	if changed.Kind != pb.RoomStatus_MUTED && changed.Kind != pb.RoomStatus_ALLOWED {
 		s.recheck(c)
 	}
 	return c != nil && c.stage == stageKnown

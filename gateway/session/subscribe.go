@@ -93,7 +93,8 @@ func (s *Session) requestAgain(c *channel) {
 		s.pushUnsubscribe(s.hub.Registry.Channel(s.ref(c), s.caller.User), unsubscribedMoved)
 		c.pos = noPosition
 	} // In other stages, pos was set by an event addressed to the user and remains valid.
-	c.stage, c.used = stageRequested, s.nextActivity()
+	c.stage = stageRequested
+	c.used = s.nextActivity()
 }
 
 // watch answers a subscribe command once the position is read.

@@ -94,13 +94,19 @@ func TestGoClient_SameOnBothTransports(t *testing.T) {
 				o.expectEvents(t, "c:5 #1 one", "c:5 #2 two")
 			}
 			fx.turns <- func() {
-				e := &entity.Event{Ref: ref, Type: &entity.EventType{Number: 99, Name: "Typing"}, Body: &pb.MessageRevoked{}, Audience: &entity.Audience{Users: fx.logs[ref].members}}
+				e := &entity.Event{
+					Ref:      ref,
+					Type:     &entity.EventType{Number: 99, Name: "Typing"},
+					Body:     &pb.MessageRevoked{},
+					Audience: &entity.Audience{Users: fx.logs[ref].members},
+				}
 				fx.hub.Published(e)
 				fx.hub.Released()
 			}
 			bob.expectEvents(t, "signal 99 of c:5")
 			var refusal *client.Error
-			if err := ann.Call(testContext(t), "Messages.History", &pb.HistoryRequest{ConversationId: 5}, &pb.HistoryResponse{}); !errors.As(err, &refusal) || refusal.Code != 103 || refusal.Msg != "you may not" {
+			if err := ann.Call(testContext(t), "Messages.History", &pb.HistoryRequest{ConversationId: 5}, &pb.HistoryResponse{}); !errors.As(err, &refusal) ||
+				refusal.Code != 103 || refusal.Msg != "you may not" {
 				t.Errorf("a denied call gave %v", err)
 			}
 			if err := ann.Call(testContext(t), "No.Such", &pb.HistoryRequest{}, &pb.HistoryResponse{}); !errors.As(err, &refusal) || refusal.Code != 104 {
@@ -127,7 +133,8 @@ func TestGoClient_ReportsRefusal(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	for name, url := range transports {
-		if _, err := client.Dial(testContext(t), client.Config{URL: url(fx)}); err == nil || err.Error() != "the server refused the connection: there is no token (code 101)" {
+		if _, err := client.Dial(testContext(t), client.Config{URL: url(fx)}); err == nil ||
+			err.Error() != "the server refused the connection: there is no token (code 101)" {
 			t.Errorf("over %s a connection without a token gave %v", name, err)
 		}
 	}

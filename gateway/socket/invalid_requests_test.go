@@ -78,7 +78,11 @@ func TestInvalidRequest_FailsOneCallOverTCP(t *testing.T) {
 	large := &protocol.Command{Id: 2, Rpc: &protocol.RPCRequest{Method: "Messages.Send", Data: make([]byte, 1000_000)}}
 	half := &protocol.Command{Id: 3, Rpc: &protocol.RPCRequest{Method: "Messages.Send", Data: []byte(`{"request_id":"\ud83c"}`)}}
 	r.command(large, half, pingOf(4))
-	for _, want := range []*protocol.Reply{{Id: 2, Error: &protocol.Error{Code: 413}}, {Id: 3, Error: &protocol.Error{Code: 107}}, {Id: 4, Ping: &protocol.PingResult{}}} {
+	for _, want := range []*protocol.Reply{
+		{Id: 2, Error: &protocol.Error{Code: 413}},
+		{Id: 3, Error: &protocol.Error{Code: 107}},
+		{Id: 4, Ping: &protocol.PingResult{}},
+	} {
 		got := r.reply()
 		if got.Error != nil {
 			got.Error.Message = ""

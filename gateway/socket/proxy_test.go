@@ -84,7 +84,15 @@ func TestProxy_SetsClientAddress(t *testing.T) {
 			for i, c := range []struct {
 				client string
 				want   bool
-			}{{"203.0.113.1", true}, {"203.0.113.1", true}, {"203.0.113.1", false}, {"203.0.113.2", true}, {"2001:db8::1", true}, {"2001:db8::2", true}, {"2001:db8::3", false}} {
+			}{
+				{"203.0.113.1", true},
+				{"203.0.113.1", true},
+				{"203.0.113.1", false},
+				{"203.0.113.2", true},
+				{"2001:db8::1", true},
+				{"2001:db8::2", true},
+				{"2001:db8::3", false},
+			} {
 				if got := comes(fx, t, c.client); got != c.want {
 					t.Errorf("connection %d, of %s: accepted = %v, want %v", i, c.client, got, c.want)
 				}

@@ -84,7 +84,8 @@ func (c *conn) setClient(client netip.Addr) bool {
 	}
 	s.addresses.Release(c.address)
 	c.loop.unauthenticated.Remove(c.unauthenticated)
-	c.address, c.unauthenticated = address, c.loop.unauthenticated.Add(c, address)
+	c.address = address
+	c.unauthenticated = c.loop.unauthenticated.Add(c, address)
 	return true
 }
 

@@ -211,17 +211,21 @@ func TestUnmarshalJSON_Valid(t *testing.T) {
 		`{"conversation_id":"12","requestId":"r"}`:                       &pb.SendRequest{ConversationId: 12, RequestId: "r"},
 		`{"conversationId":12.000,"content":null}`:                       &pb.SendRequest{ConversationId: 12},
 		` { "content" : { "text" : { "text" : "\ud83d\ude00\/\n" } } } `: &pb.SendRequest{Content: pb.TextContent("😀/\n")},
-		`{"content":{"voice":{"waveform":"-_8","duration_ms":"5"}}}`:     &pb.SendRequest{Content: &pb.Content{Type: &pb.Content_Voice{Voice: &pb.Voice{Waveform: []byte{0xfb, 0xff}, DurationMs: 5}}}},
-		`{"content":{"text":null,"custom":{}}}`:                          &pb.SendRequest{Content: &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{}}}},
-		`{"role":"ADMIN"}`:                                               &pb.SetRoleRequest{Role: pb.Role_ADMIN},
-		`{"role":2}`:                                                     &pb.SetRoleRequest{Role: 2},
-		`{"seqs":[1,"2"]}`:                                               &pb.DeleteRequest{Seqs: []uint64{1, 2}},
-		`{"latitude":"1e2","longitude":-0.5}`:                            &pb.Location{Latitude: 100, Longitude: -0.5},
-		`{"latitude":"Infinity"}`:                                        &pb.Location{Latitude: math.Inf(1)},
-		`{"after":0}`:                                                    &pb.HistoryRequest{Where: &pb.HistoryRequest_After{}},
-		`{}`:                                                             &pb.SendRequest{},
-		`{"name":"","history_hidden":false}`:                             &pb.ChangeGroupRequest{Name: proto.String(""), HistoryHidden: proto.Bool(false)},
-		`{"content":{"text":{"entities":[{},{"offset":1}]}}}`:            &pb.SendRequest{Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Entities: []*pb.TextEntity{{}, {Offset: 1}}}}}},
+		`{"content":{"voice":{"waveform":"-_8","duration_ms":"5"}}}`: &pb.SendRequest{
+			Content: &pb.Content{Type: &pb.Content_Voice{Voice: &pb.Voice{Waveform: []byte{0xfb, 0xff}, DurationMs: 5}}},
+		},
+		`{"content":{"text":null,"custom":{}}}`: &pb.SendRequest{Content: &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{}}}},
+		`{"role":"ADMIN"}`:                      &pb.SetRoleRequest{Role: pb.Role_ADMIN},
+		`{"role":2}`:                            &pb.SetRoleRequest{Role: 2},
+		`{"seqs":[1,"2"]}`:                      &pb.DeleteRequest{Seqs: []uint64{1, 2}},
+		`{"latitude":"1e2","longitude":-0.5}`:   &pb.Location{Latitude: 100, Longitude: -0.5},
+		`{"latitude":"Infinity"}`:               &pb.Location{Latitude: math.Inf(1)},
+		`{"after":0}`:                           &pb.HistoryRequest{Where: &pb.HistoryRequest_After{}},
+		`{}`:                                    &pb.SendRequest{},
+		`{"name":"","history_hidden":false}`:    &pb.ChangeGroupRequest{Name: proto.String(""), HistoryHidden: proto.Bool(false)},
+		`{"content":{"text":{"entities":[{},{"offset":1}]}}}`: &pb.SendRequest{
+			Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Entities: []*pb.TextEntity{{}, {Offset: 1}}}}},
+		},
 	} {
 		got := want.ProtoReflect().New().Interface()
 		randomMessage(rand.New(rand.NewPCG(3, 4)), got.ProtoReflect(), 2)

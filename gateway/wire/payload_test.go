@@ -36,7 +36,8 @@ func lists(d protoreflect.MessageDescriptor, open, end string, wrap func([]byte)
 		tag := protowire.AppendTag(nil, f.Number(), protowire.BytesType)
 		switch {
 		case f.IsList():
-			element, bytes := "0,", []byte(strings.Repeat("\x01", 2*elements)) // Packed.
+			element := "0,"
+			bytes := []byte(strings.Repeat("\x01", 2*elements)) // Packed.
 			packed := protowire.AppendBytes(tag, bytes)
 			switch f.Kind() {
 			case protoreflect.MessageKind:

@@ -38,7 +38,19 @@ var served = []*protocol.Command{
 	}},
 	{Id: 2, Rpc: rpc(2, "Messages.Send", []byte(`{"conversation_id":12,"content":{"text":{"text":"é"}}}`)).Rpc},
 	{Id: 3, Rpc: &protocol.RPCRequest{Method: "Dialogs.List"}},
-	{Id: 4, Subscribe: &protocol.SubscribeRequest{Channel: "c:9", Token: "t", Recover: true, Epoch: "e", Offset: 3, Data: []byte(`1`), Positioned: true, Recoverable: true}},
+	{
+		Id: 4,
+		Subscribe: &protocol.SubscribeRequest{
+			Channel:     "c:9",
+			Token:       "t",
+			Recover:     true,
+			Epoch:       "e",
+			Offset:      3,
+			Data:        []byte(`1`),
+			Positioned:  true,
+			Recoverable: true,
+		},
+	},
 	{Id: 5, Unsubscribe: &protocol.UnsubscribeRequest{Channel: "c:9"}},
 	{Id: 6, Refresh: &protocol.RefreshRequest{Token: "new"}},
 	{Send: &protocol.SendRequest{Data: []byte(`[]`)}},
@@ -280,7 +292,10 @@ func TestReplies_MatchLibrarySize(t *testing.T) {
 		want *protocol.Reply
 	}{
 		{Protobuf.AppendResult(nil, 5, data), &protocol.Reply{Id: 5, Rpc: &protocol.RPCResult{Data: data}}},
-		{Protobuf.AppendPublication(nil, "c:1", 2, data), &protocol.Reply{Push: &protocol.Push{Channel: "c:1", Pub: &protocol.Publication{Data: data, Offset: 2}}}},
+		{
+			Protobuf.AppendPublication(nil, "c:1", 2, data),
+			&protocol.Reply{Push: &protocol.Push{Channel: "c:1", Pub: &protocol.Publication{Data: data, Offset: 2}}},
+		},
 		{Protobuf.AppendError(nil, 5, 404, true, "no"), &protocol.Reply{Id: 5, Error: &protocol.Error{Code: 404, Message: "no", Temporary: true}}},
 		{Protobuf.AppendMessage(nil, data), &protocol.Reply{Push: &protocol.Push{Message: &protocol.Message{Data: data}}}},
 	} {

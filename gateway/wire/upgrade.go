@@ -235,7 +235,8 @@ func (u *Upgrade) negotiate(h *upgradeHeaders) *UpgradeError {
 		// The body would be read as WebSocket frames.
 		return refuse(StatusBadRequest, "a WebSocket upgrade request must not have a body")
 	case !h.upgrade, !h.connection:
-		return refuse(StatusUpgradeRequired, "this address only accepts WebSocket connections: send `Connection: Upgrade` and `Upgrade: websocket`; "+ProxyAdvice)
+		return refuse(StatusUpgradeRequired,
+			"this address only accepts WebSocket connections: send `Connection: Upgrade` and `Upgrade: websocket`; "+ProxyAdvice)
 	case h.version.value != webSocketVersion:
 		return refuse(StatusUpgradeRequired, "the Sec-WebSocket-Version header must be %s", webSocketVersion)
 	}

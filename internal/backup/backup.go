@@ -59,7 +59,8 @@ func (b *Info) WriteManifest(dir string) error {
 		}
 		file, err := e.Info()
 		if err == nil {
-			b.Parts, b.Bytes = b.Parts+1, b.Bytes+file.Size()
+			b.Parts++
+			b.Bytes += file.Size()
 		}
 		return err
 	})

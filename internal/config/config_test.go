@@ -207,7 +207,10 @@ func TestLoad_ErrorsListAllowedValues(t *testing.T) {
 		{`[listen]` + "\n" + `wss = "x"`, "listen.wss is not a setting; did you mean listen.ws?"},
 		{`level = "debug"`, "level is not a setting; did you mean log.level?"},
 		{`surprise = 1`, "surprise is not a setting; valid settings are data_dir, public_url, security_contact, link_secret, region, processors, listen, tls, operator, storage"},
-		{`[tenants.demo.policy]` + "\n" + `max_channel = 1`, "tenants.demo.policy.max_channel is not a setting; did you mean tenants.demo.policy.max_channels?"},
+		{
+			`[tenants.demo.policy]` + "\n" + `max_channel = 1`,
+			"tenants.demo.policy.max_channel is not a setting; did you mean tenants.demo.policy.max_channels?",
+		},
 		{`[tenants.demo.policy]` + "\n" + `name = "x"`, "tenants.demo.policy.name is not a setting"},
 		{`[tenants.demo.policy]` + "\n" + `"-" = "x"`, "tenants.demo.policy.- is not a setting"},
 		{`[tenants.demo.keys]` + "\n" + `eddas = "x"`, "did you mean tenants.demo.keys.eddsa?"},
@@ -328,7 +331,12 @@ func TestValidate_RejectsPlaintextTokens(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), "without TLS, which exposes tokens to the network") {
 				t.Errorf("%s=%s: %v", key, address, err)
 			}
-			for _, way := range [][]string{{"tls.domains=chat.example.com"}, {"tls.cert=a", "tls.key=b"}, {"trusted_proxies=10.0.0.7"}, {"listen.insecure=true"}} {
+			for _, way := range [][]string{
+				{"tls.domains=chat.example.com"},
+				{"tls.cert=a", "tls.key=b"},
+				{"trusted_proxies=10.0.0.7"},
+				{"listen.insecure=true"},
+			} {
 				if _, err := Load(Flags{Set: append(way, key+"="+address)}, nil); err != nil {
 					t.Errorf("%s=%s with %s: %v", key, address, way, err)
 				}
@@ -378,7 +386,11 @@ func TestDecode_SupportsEveryField(t *testing.T) {
 			f := v.Type().Field(i)
 			tag := f.Tag.Get("toml")
 			switch {
-			case tag == "-", f.Type == reflect.TypeFor[policy.Policy](), f.Type == reflect.TypeFor[policy.PremiumLimits](), f.Type == reflect.TypeFor[PolicyValues](): // Their keys are not fields.
+			// Their keys are not fields.
+			case tag == "-",
+				f.Type == reflect.TypeFor[policy.Policy](),
+				f.Type == reflect.TypeFor[policy.PremiumLimits](),
+				f.Type == reflect.TypeFor[PolicyValues]():
 			case tag == "":
 				t.Errorf("%s.%s has no key", v.Type(), f.Name)
 			case isSection(f.Type):

@@ -17,7 +17,14 @@ func TestMemoryOf_PrefersCgroupLimit(t *testing.T) {
 		{"a cgroup's", map[string]string{"proc/meminfo": machine, "sys/fs/cgroup/memory.max": "4194304\n"}, 4 << 20},
 		{"a cgroup without a limit", map[string]string{"proc/meminfo": machine, "sys/fs/cgroup/memory.max": "max\n"}, 16 << 20},
 		{"an old cgroup's", map[string]string{"proc/meminfo": machine, "sys/fs/cgroup/memory/memory.limit_in_bytes": "2097152\n"}, 2 << 20},
-		{"an old cgroup without a limit", map[string]string{"proc/meminfo": machine, "sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n"}, 16 << 20},
+		{
+			"an old cgroup without a limit",
+			map[string]string{
+				"proc/meminfo": machine,
+				"sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n",
+			},
+			16 << 20,
+		},
 		{"of its own cgroup, not of the root's", map[string]string{
 			"proc/self/cgroup":                                   "0::/system.slice/kith.service\n",
 			"sys/fs/cgroup/memory.max":                           "max\n",

@@ -66,7 +66,10 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	add("scanner", processors.Scanner, t.Scanner.URL)
 	named("push_web", processors.WebPush, "", processors.Label{Name: processors.Browsers})
 	if t.Push.Offer().FCM {
-		named("push_fcm", processors.Push, "", processors.Label{Name: "Google (Firebase Cloud Messaging)", Privacy: "https://firebase.google.com/support/privacy"})
+		named("push_fcm", processors.Push, "", processors.Label{
+			Name:    "Google (Firebase Cloud Messaging)",
+			Privacy: "https://firebase.google.com/support/privacy",
+		})
 	}
 	if t.Push.Offer().APNs {
 		named("push_apns", processors.Push, "", processors.Label{Name: "Apple (Push Notification service)", Privacy: "https://www.apple.com/legal/privacy/"})

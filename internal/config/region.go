@@ -40,7 +40,8 @@ func (c Config) CheckRegion(tenant string) error {
 		case p.TransferBasis == "":
 			k.refuse("%s.region is %q, but the server's region is %q; use a processor in that region, or set %[1]s.transfer_basis", key, p.Region, c.Region)
 		case needsConsent && purposeOf(p) == "":
-			k.refuse("%s.region is %q, but tenant %s has cross_border_consent, and users cannot opt out of this processor; use one in %q", key, p.Region, tenant, c.Region)
+			k.refuse("%s.region is %q, but tenant %s has cross_border_consent, and users cannot opt out of this processor; use one in %q",
+				key, p.Region, tenant, c.Region)
 		}
 	}
 	return errors.Join(k.errs...)
@@ -90,7 +91,8 @@ func (c Config) checkRegions(k *checker) {
 	for _, id := range slices.Sorted(maps.Keys(c.Processors)) {
 		k.lines("processors."+id+".", c.Processors[id].Validate())
 		if !slices.Contains(c.sharedProcessors(), id) {
-			k.refuse("processors.%s is not shared by all tenants; use tenants.NAME.processors.%[1]s, or one of the IDs %s", id, strings.Join(c.sharedProcessors(), ", "))
+			k.refuse("processors.%s is not shared by all tenants; use tenants.NAME.processors.%[1]s, or one of the IDs %s",
+				id, strings.Join(c.sharedProcessors(), ", "))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {

@@ -79,7 +79,8 @@ func StoredTenant(name string, settings map[string]string, plans map[string]Plan
 		k.errs = append(k.errs, errors.New(p.describe(dotted)))
 	}
 	t := c.Tenants[name]
-	t.Push.FCM.Key, t.Push.APNs.Key = settings["push.fcm.key"], settings["push.apns.key"]
+	t.Push.FCM.Key = settings["push.fcm.key"]
+	t.Push.APNs.Key = settings["push.apns.key"]
 	if len(k.errs) == 0 {
 		c.Tenants[name] = t
 		c.checkTenants(&k)

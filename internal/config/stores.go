@@ -63,7 +63,9 @@ func (c *Config) rehearseIfMarked() {
 	if !c.Rehearsal {
 		return
 	}
-	c.Backup, c.Operator.Socket, c.Cluster = backup.DefaultConfig(), "", cluster.DefaultSettings()
+	c.Backup = backup.DefaultConfig()
+	c.Operator.Socket = ""
+	c.Cluster = cluster.DefaultSettings()
 	c.Calls.Listen, c.Calls.PublicAddress = "127.0.0.1:0", ""
 	c.Calls.LiveKit = Default().Calls.LiveKit // A rehearsal would close the real server's rooms.
 	if _, err := os.Stat(filepath.Join(c.DataDir, datadir.Files, datadir.Objects)); err == nil {

@@ -21,7 +21,12 @@ var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments
 // configSources are the files in which the structs of the configuration are
 // declared.
 var configSources = []string{
-	"config.go", "../../gateway/certs/config.go", "../service/calls/config.go", "../service/files/config.go", "../../gateway/httpapi/config.go", "../outbound/webhook.go",
+	"config.go",
+	"../../gateway/certs/config.go",
+	"../service/calls/config.go",
+	"../service/files/config.go",
+	"../../gateway/httpapi/config.go",
+	"../outbound/webhook.go",
 	"../service/signin/config.go", "../service/translate/config.go", "../service/assistants/config.go", "../llm/moderation/config.go",
 	"../service/premium/config.go", "plans.go", "../livekit/config.go", "../../storage/keyring/config.go",
 	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go", "../backup/config.go", "../../gateway/httpapi/tiles.go",
@@ -123,7 +128,20 @@ func (w templateWriter) about(text string) {
 }
 
 // plainWords are names of fields that are also words, or names of other things.
-var plainWords = map[string]bool{"HTTP": true, "TCP": true, "TLS": true, "WS": true, "JWKS": true, "Name": true, "Level": true, "Format": true, "Storage": true, "Log": true, "Keys": true, "Policy": true}
+var plainWords = map[string]bool{
+	"HTTP":    true,
+	"TCP":     true,
+	"TLS":     true,
+	"WS":      true,
+	"JWKS":    true,
+	"Name":    true,
+	"Level":   true,
+	"Format":  true,
+	"Storage": true,
+	"Log":     true,
+	"Keys":    true,
+	"Policy":  true,
+}
 
 // section writes a section and those in it. The keys of policies are written by
 // policyTemplate.
@@ -243,7 +261,10 @@ func TestText_HidesSecrets(t *testing.T) {
 }
 
 func TestDurationText(t *testing.T) {
-	for _, d := range []time.Duration{0, -1, time.Millisecond, 1500 * time.Millisecond, time.Second, 90 * time.Second, time.Hour, 36 * time.Hour, 720 * time.Hour, time.Second + 1} {
+	for _, d := range []time.Duration{
+		0, -1, time.Millisecond, 1500 * time.Millisecond, time.Second, 90 * time.Second, time.Hour, 36 * time.Hour,
+		720 * time.Hour, time.Second + 1,
+	} {
 		if got, ok := ParseDuration(DurationText(d)); !ok || got != d {
 			t.Errorf("%v is written %q, which is %v (%v)", d, DurationText(d), got, ok)
 		}

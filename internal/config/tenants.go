@@ -90,12 +90,17 @@ func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
 		}
 		t.Policy.Areas = l.areas[t.Areas]
 	}
-	t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = legal.WithPolicy(l.terms[terms], &t.Policy, l.AtRest), t.RunBy, c.ClockSpeed
-	t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
+	t.Policy.Terms = legal.WithPolicy(l.terms[terms], &t.Policy, l.AtRest)
+	t.Policy.RunBy = t.RunBy
+	t.Policy.ClockSpeed = c.ClockSpeed
+	t.Policy.Push = t.Push.Offer()
+	t.Policy.Assistants = c.assistantsOf(name)
+	t.Policy.Recipients = c.recipientsOf(name)
 	t.Policy.FakePayments = c.Payments.FakeURL != ""
 	t.Policy.LinkSecret = c.LinkSecret
 	t.Policy.Calendar = t.Calendar.load()
-	t.Policy.Region, t.Policy.Transfers = c.Region, c.Transfers(name)
+	t.Policy.Region = c.Region
+	t.Policy.Transfers = c.Transfers(name)
 	t.Policy.Premium = t.Premium.Plan()
 	entity.DeveloperPortal.Set(&t.Policy, c.IsPortalTenant(name))
 	user.PremiumEnabled.Set(&t.Policy, t.Premium.Enabled)

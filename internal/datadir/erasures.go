@@ -89,7 +89,13 @@ func RestoreErased(from, to string, more ...string) (found bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	people, err := ReadErased(slices.Concat(more, ErasureListsIn(to), ErasureListsIn(resolved), ErasureListsIn(filepath.Dir(named)), ErasureListsIn(filepath.Dir(resolved)))...)
+	people, err := ReadErased(slices.Concat(
+		more,
+		ErasureListsIn(to),
+		ErasureListsIn(resolved),
+		ErasureListsIn(filepath.Dir(named)),
+		ErasureListsIn(filepath.Dir(resolved)),
+	)...)
 	if err != nil || people == nil {
 		return false, err
 	}

@@ -208,7 +208,8 @@ func (d *Device) encryptEvent(session olm.Session, e outgoing) ([]byte, error) {
 		return nil, err
 	}
 	wrapped := envelope{Sender: d.user}
-	wrapped.Content.Algorithm, wrapped.Content.SenderKey = olmAlgorithm, d.curveKey()
+	wrapped.Content.Algorithm = olmAlgorithm
+	wrapped.Content.SenderKey = d.curveKey()
 	wrapped.Content.Ciphertext = map[id.Curve25519]olmMessage{e.to.curve: {messageType, string(body)}}
 	return seal(recipient, encodeJSON(wrapped))
 }

@@ -209,7 +209,8 @@ func (r *recentHashes) add(hash [sha256.Size]byte) bool {
 		return false
 	}
 	if r.newer == nil || len(r.newer) == maxRecentHashes {
-		r.newer, r.older = map[[sha256.Size]byte]bool{}, r.newer
+		r.older = r.newer
+		r.newer = map[[sha256.Size]byte]bool{}
 	}
 	r.newer[hash] = true
 	return true

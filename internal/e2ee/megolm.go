@@ -138,8 +138,11 @@ func (c *Conversation) flush(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		m.request, m.at = nil, c.device.cfg.Now()
-		c.sent[resp.Seq], c.outbox, c.stale = m, c.outbox[1:], true
+		m.request = nil
+		m.at = c.device.cfg.Now()
+		c.sent[resp.Seq] = m
+		c.outbox = c.outbox[1:]
+		c.stale = true
 	}
 	return nil
 }
@@ -294,7 +297,8 @@ func (c *Conversation) resolve(r *record, sender peerDevice, o opening) bool {
 	r.encrypted.Ciphertext = ""
 	stranger := c.peer != "" && sender.user != c.peer && sender.user != c.device.user
 	if p := parsePayload([]byte(o.Payload)); p != nil && r.encrypted.Quiet == (p.Type != "message") && !stranger {
-		r.payload, r.sender = p, sender
+		r.payload = p
+		r.sender = sender
 	}
 	return true
 }

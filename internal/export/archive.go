@@ -145,7 +145,9 @@ func (w *writer) index() error {
 	}
 	m = m.raw("</ul><h2>").text(w.say("Account data")).raw(`</h2><ul class="list">`)
 	m = m.contents(w.you.sections)
-	m = m.raw(`</ul><footer>`).text(w.say("Each page has a machine-readable .json file with the same name. Checksums for all files are in manifest.json.")).raw("</footer>")
+	m = m.raw(`</ul><footer>`).
+		text(w.say("Each page has a machine-readable .json file with the same name. Checksums for all files are in manifest.json.")).
+		raw("</footer>")
 	return w.files.addHTMLAndJSON("index", m.end(), struct {
 		Chats []chat `json:"chats"`
 	}{w.chats})

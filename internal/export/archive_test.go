@@ -225,7 +225,11 @@ func TestExport_OmitsOthersPrivateData(t *testing.T) {
 		do[*pb.ConnectDeviceResponse](s, who, "Devices.Connect", &pb.ConnectDeviceRequest{})
 	}
 	do[*pb.SaveContactResponse](s, "vera", "Contacts.Save", &pb.SaveContactRequest{UserId: "xav", FirstName: "Nuisance"})
-	do[*pb.SetPrivacyExceptionResponse](s, "vera", "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_PRESENCE, UserIds: []string{"xav"}, Rule: pb.SetPrivacyExceptionRequest_REFUSED})
+	do[*pb.SetPrivacyExceptionResponse](s, "vera", "Privacy.SetException", &pb.SetPrivacyExceptionRequest{
+		Act:     pb.PrivacyAction_SEE_PRESENCE,
+		UserIds: []string{"xav"},
+		Rule:    pb.SetPrivacyExceptionRequest_REFUSED,
+	})
 	do[*pb.BlockResponse](s, "vera", "Privacy.Block", &pb.BlockRequest{UserId: "xav"})
 	for who, want := range map[string]bool{"vera": true, "xav": false} {
 		all := fmt.Sprint(s.exportFor(who, ""))
@@ -366,7 +370,11 @@ func TestExport_NamesPageAfterOwner(t *testing.T) {
 
 func TestExport_IncludesDescriptionsAndJoinRequests(t *testing.T) {
 	s := newTestServer(t)
-	tribe := do[*pb.CreateTribeResponse](s, "ann", "Tribes.Create", &pb.CreateTribeRequest{Name: "Harbour", Description: "ferries", Visibility: pb.Conversation_LISTED}).ConversationId
+	tribe := do[*pb.CreateTribeResponse](s, "ann", "Tribes.Create", &pb.CreateTribeRequest{
+		Name:        "Harbour",
+		Description: "ferries",
+		Visibility:  pb.Conversation_LISTED,
+	}).ConversationId
 	do[*pb.CreateRoomResponse](s, "ann", "Rooms.Create", &pb.CreateRoomRequest{Name: "lobby"})
 	for who, text := range map[string]string{"bob": "kayak", "cat": "canoe"} {
 		do[*pb.AskToJoinResponse](s, who, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: tribe, Text: text})

@@ -138,7 +138,11 @@ func (w *writer) received(place *pb.FilePlace, once bool) (attachment, error) {
 	var carried *pb.CheckAttachmentResponse
 	var refused error
 	err := w.Source(func(v *entity.View) {
-		carried, refused = entity.Ask[*pb.CheckAttachmentResponse](v, &pb.CheckAttachmentRequest{ConversationId: place.ConversationId, Seq: place.Seq, Ref: place.Ref})
+		carried, refused = entity.Ask[*pb.CheckAttachmentResponse](v, &pb.CheckAttachmentRequest{
+			ConversationId: place.ConversationId,
+			Seq:            place.Seq,
+			Ref:            place.Ref,
+		})
 	})
 	switch {
 	case err != nil:

@@ -126,7 +126,10 @@ func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected 
 		})
 		if events := page.GetEvents(); len(events) > 0 {
 			var bound *pb.IsProtectedResponse
-			bound, unanswered = entity.Ask[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{ConversationId: id, Seq: max(events[0].Seq, events[len(events)-1].Seq)})
+			bound, unanswered = entity.Ask[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{
+				ConversationId: id,
+				Seq:            max(events[0].Seq, events[len(events)-1].Seq),
+			})
 			protected = bound.GetYes()
 		}
 	})

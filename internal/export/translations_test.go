@@ -22,7 +22,9 @@ func TestTranslations_AreComplete(t *testing.T) {
 	words := map[string]bool{"yes": true}
 	protoregistry.GlobalTypes.RangeMessages(func(m protoreflect.MessageType) bool {
 		table, _ := proto.GetExtension(m.Descriptor().Options(), pb.E_Table).(*pb.Table)
-		if table.GetExport() == "" || strings.HasPrefix(table.Export, "conversations/") && !entity.ExportedElsewhere(table) { // The log, and what is about the conversation.
+		// The log, and what is about the conversation.
+		if table.GetExport() == "" ||
+			strings.HasPrefix(table.Export, "conversations/") && !entity.ExportedElsewhere(table) {
 			return true
 		}
 		collect(m.Descriptor(), words)

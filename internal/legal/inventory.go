@@ -97,7 +97,12 @@ func inventoryItems(pol *policy.Policy) []inventoryItem {
 		all[inventoryItem{RetentionOf(t, pol), TitleOf(t.Export), t.Purpose}] = true
 	}
 	return slices.SortedFunc(maps.Keys(all), func(a, b inventoryItem) int {
-		return cmp.Or(cmp.Compare(rank(a.retention), rank(b.retention)), cmp.Compare(a.retention, b.retention), cmp.Compare(a.title, b.title), cmp.Compare(a.purpose, b.purpose))
+		return cmp.Or(
+			cmp.Compare(rank(a.retention), rank(b.retention)),
+			cmp.Compare(a.retention, b.retention),
+			cmp.Compare(a.title, b.title),
+			cmp.Compare(a.purpose, b.purpose),
+		)
 	})
 }
 
@@ -168,7 +173,9 @@ func Translator(language string) func(string) string {
 var labels = sync.OnceValue(func() map[string]map[string]string {
 	all := map[string]map[string]string{"en": {}, "ru": {}, "zh": {}}
 	for _, l := range declaredLabels() {
-		all["en"][l.Text], all["ru"][l.Text], all["zh"][l.Text] = l.En, l.Ru, l.Zh
+		all["en"][l.Text] = l.En
+		all["ru"][l.Text] = l.Ru
+		all["zh"][l.Text] = l.Zh
 	}
 	return all
 })

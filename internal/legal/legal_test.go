@@ -105,13 +105,26 @@ func TestLoad_OperatorDirectory(t *testing.T) {
 		files map[string]string
 		want  string // in the error; empty: it is valid
 	}{
-		{"two versions", map[string]string{"1/version.toml": from, "1/de.md": "Hallo", "2/version.toml": "from = 2027-02-01\nmaterial = true", "2/de.md": "Hallo!"}, ""},
+		{
+			"two versions",
+			map[string]string{
+				"1/version.toml": from,
+				"1/de.md":        "Hallo",
+				"2/version.toml": "from = 2027-02-01\nmaterial = true",
+				"2/de.md":        "Hallo!",
+			},
+			"",
+		},
 		{"nothing", nil, "found 0 versions"},
 		{"no text", map[string]string{"1/version.toml": from}, "1 has no text"},
 		{"no date", map[string]string{"1/version.toml": "material = true", "1/en.md": "a"}, "needs from"},
 		{"a typing error", map[string]string{"1/version.toml": from + "materiel = true", "1/en.md": "a"}, "needs from"},
 		{"no version file", map[string]string{"1/en.md": "a"}, "version.toml"},
-		{"an earlier second version", map[string]string{"1/version.toml": from, "1/en.md": "a", "2/version.toml": from, "2/en.md": "b"}, "must take effect after"},
+		{
+			"an earlier second version",
+			map[string]string{"1/version.toml": from, "1/en.md": "a", "2/version.toml": from, "2/en.md": "b"},
+			"must take effect after",
+		},
 		{"a book", map[string]string{"1/version.toml": from, "1/en.md": strings.Repeat("a", maxTextBytes+1)}, "too long"},
 		{"many paragraphs", map[string]string{"1/version.toml": from, "1/en.md": strings.Repeat("a\n\n", maxParagraphs+1)}, "too long"},
 	} {

@@ -142,7 +142,12 @@ func TestChat_MisbehavingServers(t *testing.T) {
 		{"exactly the limit", streams(piece(strings.Repeat("a", 100)) + done), strings.Repeat("a", 100), nil},
 		{"never stops thinking", streams("", `data: {"choices":[{"delta":{"reasoning_content":"hm"}}]}`+"\n\n"), "", llm.ErrTooLarge},
 		{"never stops calling", streams("", `data: {"choices":[{"delta":{"tool_calls":[{}]}}]}`+"\n\n"), "", llm.ErrTooLarge},
-		{"endless arguments", streams("", `data: {"choices":[{"delta":{"tool_calls":[{"index":0,"function":{"arguments":"a"}}]}}]}`+"\n\n"), "", llm.ErrTooLarge},
+		{
+			"endless arguments",
+			streams("", `data: {"choices":[{"delta":{"tool_calls":[{"index":0,"function":{"arguments":"a"}}]}}]}`+"\n\n"),
+			"",
+			llm.ErrTooLarge,
+		},
 		{"falls silent", streams(piece("a"), ""), "a", llm.ErrSilent},
 		{"only comments", streams(piece("a"), ": ping\n\n"), "a", llm.ErrSilent},
 		{"only empty pieces", streams(piece("a"), piece("")), "a", llm.ErrSilent},
@@ -150,7 +155,14 @@ func TestChat_MisbehavingServers(t *testing.T) {
 		{"stays after the last piece", streams(piece("a")+finished, ""), "a", nil},
 		{"stays after the end", streams(piece("a")+done, ""), "a", nil},
 		{"no DONE", streams(piece("a") + finished), "a", nil},
-		{"other spellings", streams("\xef\xbb\xbfdata:{\"choices\":\r\ndata: [{\"delta\":{\"content\":\"a\\n\"}}],\"error\":null}\r\nid: 1\r\n\r\ndata:[DONE]"), "a\n", nil},
+		{
+			"other spellings",
+			streams(
+				"\xef\xbb\xbfdata:{\"choices\":\r\ndata: [{\"delta\":{\"content\":\"a\\n\"}}],\"error\":null}\r\nid: 1\r\n\r\ndata:[DONE]",
+			),
+			"a\n",
+			nil,
+		},
 		{"a second choice", streams(`data: {"choices":[{"index":1,"delta":{"content":"b"}}]}` + "\n\n" + piece("a") + done), "a", nil},
 		{"a refusal", streams(`data: {"choices":[{"delta":{"content":null,"refusal":"No."}}]}` + "\n\n" + done), "No.", nil},
 
@@ -170,7 +182,12 @@ func TestChat_MisbehavingServers(t *testing.T) {
 
 		{"401", answers(401, jsonType, complaint), "", &llm.ProviderError{Status: 401}},
 		{"429", answers(429, jsonType, complaint, "Retry-After", "7"), "", &llm.ProviderError{Status: 429, Transient: true, RetryAfter: 7 * time.Second}},
-		{"429 for ever", answers(429, jsonType, complaint, "Retry-After", "99999999999"), "", &llm.ProviderError{Status: 429, Transient: true, RetryAfter: time.Hour}},
+		{
+			"429 for ever",
+			answers(429, jsonType, complaint, "Retry-After", "99999999999"),
+			"",
+			&llm.ProviderError{Status: 429, Transient: true, RetryAfter: time.Hour},
+		},
 		{"500", answers(500, "text/html", secret), "", &llm.ProviderError{Status: 500, Transient: true}},
 		{"a redirect", answers(307, "text/html", secret, "Location", "/v1/chat/completions"), "", &llm.ProviderError{Status: 307}},
 		{"a page of HTML", answers(200, "text/html", "<h1>"+secret), "", malformed},
@@ -268,11 +285,16 @@ func TestChat_SendsOnlyRequestAndKey(t *testing.T) {
 	}
 	left := s.Requests()[0]
 	messages, _ := json.Marshal(req.Messages)
-	if want := `{"model":"m","messages":` + string(messages) + `,"max_tokens":50,"stream":true,"stream_options":{"include_usage":true}}`; string(left.Body) != want {
+	if want := `{"model":"m","messages":` + string(messages) +
+		`,"max_tokens":50,"stream":true,"stream_options":{"include_usage":true}}`; string(left.Body) != want {
 		t.Errorf("body = %s, want %s", left.Body, want)
 	}
 	left.Header.Del("Content-Length")
-	if want := (http.Header{"Authorization": {"Bearer " + key}, "Content-Type": {"application/json"}, "User-Agent": {"Kith"}}); !reflect.DeepEqual(left.Header, want) {
+	if want := (http.Header{
+		"Authorization": {"Bearer " + key},
+		"Content-Type":  {"application/json"},
+		"User-Agent":    {"Kith"},
+	}); !reflect.DeepEqual(left.Header, want) {
 		t.Errorf("header = %v, want %v", left.Header, want)
 	}
 }

@@ -81,7 +81,8 @@ func (d dialect) encode(model string, req Request) ([]byte, error) {
 		StreamOptions       json.RawMessage `json:"stream_options,omitempty"`
 	}{Model: model, Request: req, Stream: true}
 	if d&useMaxCompletionTokens != 0 {
-		wire.MaxTokens, wire.MaxCompletionTokens = 0, req.MaxTokens
+		wire.MaxCompletionTokens = req.MaxTokens
+		wire.MaxTokens = 0
 	}
 	if d&omitStreamOptions == 0 {
 		wire.StreamOptions = json.RawMessage(`{"include_usage":true}`)

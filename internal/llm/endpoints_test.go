@@ -21,7 +21,8 @@ func TestClient_EmbedsModeratesAndTranscribes(t *testing.T) {
 		t.Errorf("embeddings = %v, %v, want the first and the last alike", e, err)
 	}
 	for text, want := range map[string]bool{"hello": false, "flag:violence": true} {
-		if m, err := c.Moderate(t.Context(), llm.ModerateRequest{Text: text}); err != nil || m.Flagged != want || m.Categories["violence"] != want || m.Categories["hate"] {
+		m, err := c.Moderate(t.Context(), llm.ModerateRequest{Text: text})
+		if err != nil || m.Flagged != want || m.Categories["violence"] != want || m.Categories["hate"] {
 			t.Errorf("verdict on %q = %v, %v, want flagged: %v", text, m, err, want)
 		}
 	}
@@ -87,7 +88,10 @@ func TestEndpoint_Validate(t *testing.T) {
 	const url = "https://example.com/v1"
 	for _, e := range []llm.Endpoint{
 		{}, {URL: "example.com/v1"}, {URL: "ftp://example.com"}, {URL: "https://me:" + key + "@example.com/v1"}, {URL: url + "?key=" + key},
-		{URL: url, KeyFile: "/nowhere"}, {URL: url, KeyFile: file(key, 0o644)}, {URL: url, KeyFile: file("", 0o600)}, {URL: url, KeyFile: file(key+"\nX: y", 0o600)},
+		{URL: url, KeyFile: "/nowhere"},
+		{URL: url, KeyFile: file(key, 0o644)},
+		{URL: url, KeyFile: file("", 0o600)},
+		{URL: url, KeyFile: file(key+"\nX: y", 0o600)},
 	} {
 		if _, err := llm.New(e, llm.Limits{}); err == nil || strings.Contains(err.Error(), key) {
 			t.Errorf("New(%+v) = %v, want an error without the key", e, err)

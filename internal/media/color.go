@@ -49,10 +49,12 @@ func (s *colorSpace) thumbnailFormat(in *source, opaque bool) (f thumbnailFormat
 		profile = nil
 	}
 	if opaque && !s.needsPNG() {
-		f.mime, f.header = "image/jpeg", jpegProfile(profile)
+		f.mime = "image/jpeg"
+		f.header = jpegProfile(profile)
 		return f
 	}
-	f.mime, f.header = "image/png", pngProfile(profile)
+	f.mime = "image/png"
+	f.header = pngProfile(profile)
 	for _, name := range colorChunks {
 		if payload := s.chunks[name]; payload != "" {
 			f.header = append(f.header, pngChunk(name, []byte(payload))...)

@@ -29,7 +29,15 @@ func TestThumbnail_RepeatsColourSpace(t *testing.T) {
 		"gAMA and cHRM":             {insert(png, pngHeadBytes, linear, primaries), slices.Concat(linear, primaries), "image/png"},
 		"cICP overrides iCCP":       {insert(png, pngHeadBytes, pngProfile(profile), cicp), cicp, "image/png"},
 		"the default gAMA":          {insert(png, pngHeadBytes, chunk("gAMA", numbers(45455))), nil, "image/jpeg"},
-		"WebP":                      {asWebP(webpHeader(webpHasProfile, 96, 64), riff("ICCP", large), riff("VP8 ", sample(t, "lossy.webp")[20:], large)), jpegProfile(large), "image/jpeg"},
+		"WebP": {
+			asWebP(
+				webpHeader(webpHasProfile, 96, 64),
+				riff("ICCP", large),
+				riff("VP8 ", sample(t, "lossy.webp")[20:], large),
+			),
+			jpegProfile(large),
+			"image/jpeg",
+		},
 	} {
 		got := clean(t, c.file)
 		if all := slices.Concat(got.medium, got.small); formatOf(all) != c.mime || got.ThumbnailType != c.mime || !bytes.Contains(all, c.want) {

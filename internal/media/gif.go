@@ -21,7 +21,8 @@ func (p *parsedImage) parseGIF(c *cursor) error {
 	if err := p.setSize(int64(little.Uint16(head[6:])), int64(little.Uint16(head[8:]))); err != nil {
 		return err
 	}
-	p.decode, p.decoderBytes = gif.Decode, 2*p.pixels() // An interlaced frame is copied once.
+	p.decode = gif.Decode
+	p.decoderBytes = 2 * p.pixels() // An interlaced frame is copied once.
 	skipPalette(c, head[10])
 	p.clean.keep(0, c.at)
 	var control splicedFile // the next frame's graphic control extension (delay and transparency)

@@ -88,7 +88,8 @@ func allocated(f func()) int64 {
 func TestImage_StripsOnlyMetadata(t *testing.T) {
 	for name, pair := range plainAndDirty(t) {
 		t.Run(name, func(t *testing.T) {
-			plain, got := pair[0], clean(t, pair[1])
+			plain := pair[0]
+			got := clean(t, pair[1])
 			if !bytes.Equal(got.image, plain) {
 				t.Errorf("the image has %d bytes, want the %d that it had before it got metadata", len(got.image), len(plain))
 			}
@@ -177,7 +178,8 @@ func TestThumbnail_FitsAndIsSmaller(t *testing.T) {
 		})
 	}
 	for _, size := range []image.Point{{1, 1}, {MaxSide, 1}, {1, MaxSide}} {
-		if got := clean(t, asPNG(t, quarters(size.X, size.Y, seeThrough))); got.Width != size.X || got.Height != size.Y || len(got.Blur) < 5 || len(got.Blur) > 25 {
+		got := clean(t, asPNG(t, quarters(size.X, size.Y, seeThrough)))
+		if got.Width != size.X || got.Height != size.Y || len(got.Blur) < 5 || len(got.Blur) > 25 {
 			t.Errorf("%v gives %+v", size, got.ImageInfo)
 		}
 	}

@@ -77,7 +77,8 @@ func (p *parsedImage) parseJPEG(c *cursor) error {
 	for _, n := range slices.Sorted(maps.Keys(w.profileParts)) {
 		p.colour.profile.keep(w.profileParts[n].from, w.profileParts[n].to)
 	}
-	p.decode, p.clean = jpeg.Decode, w.file()
+	p.decode = jpeg.Decode
+	p.clean = w.file()
 	return nil
 }
 

@@ -17,7 +17,10 @@ func TestScale_MatchesXImage(t *testing.T) {
 		m := image.NewRGBA(image.Rectangle{Max: c[0]})
 		for px := m.Pix; len(px) > 0; px = px[4:] {
 			a := min(rng.IntN(512), 255)
-			px[0], px[1], px[2], px[3] = byte(rng.IntN(a+1)), byte(a*rng.IntN(2)), byte(a), byte(a)
+			px[0] = byte(rng.IntN(a + 1))
+			px[1] = byte(a * rng.IntN(2))
+			px[2] = byte(a)
+			px[3] = byte(a)
 		}
 		got := scale(m, c[1])
 		want := image.NewRGBA(image.Rectangle{Max: c[1]})

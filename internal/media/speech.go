@@ -80,7 +80,8 @@ func mp3Frames(file []byte) Speech {
 		}
 		// Drop a leading Xing or Info frame, which contains no audio and can identify the encoder.
 		if frame := rest[:n]; s.Length > 0 || !bytes.Contains(frame, []byte("Info")) && !bytes.Contains(frame, []byte("Xing")) {
-			s.Data, s.Length = append(s.Data, frame...), s.Length+lengthOf(samples, mp3SampleRate(frame))
+			s.Data = append(s.Data, frame...)
+			s.Length += lengthOf(samples, mp3SampleRate(frame))
 		}
 		rest = rest[n:]
 	}

@@ -22,7 +22,12 @@ func recorded(t testing.TB, ending string) []byte {
 func speechOf(file []byte) (Speech, error) { return SpeechOf(bytes.NewReader(file), int64(len(file))) }
 
 func TestSpeechOf_ExtractsOnlyTheAudioTrack(t *testing.T) {
-	for name, want := range map[string]time.Duration{"video.mp4": 2 * soundLength, "video.mov": 2 * soundLength, "video.webm": 2 * soundLength, "fragments.mp4": soundLength} {
+	for name, want := range map[string]time.Duration{
+		"video.mp4":     2 * soundLength,
+		"video.mov":     2 * soundLength,
+		"video.webm":    2 * soundLength,
+		"fragments.mp4": soundLength,
+	} {
 		file, err := os.ReadFile("testdata/" + name)
 		if err != nil {
 			t.Fatal(err)
@@ -32,14 +37,21 @@ func TestSpeechOf_ExtractsOnlyTheAudioTrack(t *testing.T) {
 			t.Errorf("%s: the length is %v, %v; want %v", name, s.Length, err, want)
 		}
 		// The video encoder writes its name into the first picture.
-		if kind, _ := Sniff(bytes.NewReader(s.Data), int64(len(s.Data))); kind != Sound || bytes.Contains(s.Data, []byte("x264")) || bytes.Contains(s.Data, []byte("CANARY")) {
+		kind, _ := Sniff(bytes.NewReader(s.Data), int64(len(s.Data)))
+		if kind != Sound || bytes.Contains(s.Data, []byte("x264")) || bytes.Contains(s.Data, []byte("CANARY")) {
 			t.Errorf("%s: the result contains pictures or metadata", name)
 		}
 	}
 }
 
 func TestSpeechOf_ReportsLengthAndStripsTags(t *testing.T) {
-	for ending, want := range map[string]time.Duration{"webm": soundLength, "opus": soundLength, "mp3": soundLength, "m4a": soundLength, "wav": 10 * time.Millisecond} {
+	for ending, want := range map[string]time.Duration{
+		"webm": soundLength,
+		"opus": soundLength,
+		"mp3":  soundLength,
+		"m4a":  soundLength,
+		"wav":  10 * time.Millisecond,
+	} {
 		file := recorded(t, ending)
 		s, err := speechOf(file)
 		if err != nil || s.Length < want*9/10 || s.Length > want*11/10+want/2 {

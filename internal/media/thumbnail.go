@@ -55,7 +55,9 @@ func (p *parsedImage) thumbnails(first image.Image, in *source) (ImageInfo, []by
 			return ImageInfo{}, nil, fmt.Errorf("encode a thumbnail: %w", err)
 		}
 		if size := int64(len(file)); size*100 <= larger*clearlySmallerPercent || all == nil && p.pixels() > manyPixels {
-			all, *t.bytes, larger = append(all, file...), size, size
+			all = append(all, file...)
+			*t.bytes = size
+			larger = size
 		}
 	}
 	return info, all, nil
@@ -140,7 +142,10 @@ func average(m image.Image, area image.Rectangle, side int, goesOn func() bool) 
 			}
 			n := uint32(rows * columns)
 			px := out.Pix[y*out.Stride+4*x:][:4]
-			px[0], px[1], px[2], px[3] = byte((r+n/2)/n), byte((g+n/2)/n), byte((b+n/2)/n), byte((a+n/2)/n)
+			px[0] = byte((r + n/2) / n)
+			px[1] = byte((g + n/2) / n)
+			px[2] = byte((b + n/2) / n)
+			px[3] = byte((a + n/2) / n)
 		}
 	}
 	return out

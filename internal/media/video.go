@@ -24,7 +24,10 @@ var neededBoxes = map[string][]string{
 	"trak": {"tkhd", "mdia", "edts", "tref", "trgr", "tapt"},
 	"mdia": {"mdhd", "hdlr", "minf", "elng"},
 	"minf": {"vmhd", "smhd", "nmhd", "sthd", "gmhd", "hmhd", "hdlr", "dinf", "stbl"},
-	"stbl": {"stsd", "stts", "ctts", "cslg", "stsc", "stsz", "stz2", "stco", "co64", "stss", "stps", "stsh", "stdp", "padb", "sdtp", "sbgp", "csgp", "sgpd", "subs", "saiz", "saio", "senc"},
+	"stbl": {
+		"stsd", "stts", "ctts", "cslg", "stsc", "stsz", "stz2", "stco", "co64", "stss", "stps", "stsh", "stdp",
+		"padb", "sdtp", "sbgp", "csgp", "sgpd", "subs", "saiz", "saio", "senc",
+	},
 	"dinf": {"dref"},
 	"edts": {"elst"},
 	"mvex": {"mehd", "trex", "trep", "leva"},

@@ -158,23 +158,35 @@ func TestVideo_BlanksAllButPlaybackData(t *testing.T) {
 	const blank = "\x00\x00\x00\x00\x00\x00"
 	movie, free := atom("moov", track("vide")), atom("free", blank)
 	oneEach := atom("stsc", numbers(0, 1, 1, 1, 1))
-	listed := atom("moov", track("meta", atom("stco", numbers(0, 3, 25, 38, 45)), atom("stsc", numbers(0, 2, 1, 2, 1, 2, 1, 1)), atom("stsz", numbers(0, 0, 4, 5, 7, 6, 6))))
+	listed := atom(
+		"moov",
+		track(
+			"meta",
+			atom("stco", numbers(0, 3, 25, 38, 45)),
+			atom("stsc", numbers(0, 2, 1, 2, 1, 2, 1, 1)),
+			atom("stsz", numbers(0, 0, 4, 5, 7, 6, 6)),
+		),
+	)
 	fixed := atom("moov", track("camm", atom("co64", numbers(0, 1, 0, 25)), oneEach, atom("stsz", numbers(0, 6, 1))))
 	astray := atom("moov", track("meta", atom("stco", numbers(0, 3, 0, 25, 1<<30)), oneEach, atom("stsz", numbers(0, 1000, 3))))
 	for name, c := range map[string][2]string{
 		"XMP and what makers invent": {atom("uuid", canary) + movie + atom("sefd", canary), free + movie + free},
 		"old metadata in free space": {movie + atom("skip", canary), movie + free},
 		"deep inside": {
-			atom("moov", atom("meta", canary), atom("trak", atom("udta", canary), atom("mdia", atom("minf", atom("uuid", canary))))) + atom("moof", atom("traf", atom("udta", canary))),
+			atom("moov", atom("meta", canary), atom("trak", atom("udta", canary), atom("mdia", atom("minf", atom("uuid", canary))))) +
+				atom("moof", atom("traf", atom("udta", canary))),
 			atom("moov", free, atom("trak", free, atom("mdia", atom("minf", free)))) + atom("moof", atom("traf", free))},
-		"a size of 64 bits":      {movie + numbers(1) + "meta" + numbers(0, 22) + canary, movie + numbers(1) + "free" + numbers(0, 22) + blank},
-		"a box up to the end":    {movie + numbers(0) + "meta" + canary, movie + numbers(0) + "free" + blank},
-		"times of 64 bits":       {atom("moov", atom("mvhd", numbers(1<<24, 1, 2, 3, 4, 600))), atom("moov", atom("mvhd", numbers(1<<24, 0, 0, 0, 0, 600)))},
-		"an appended archive":    {movie + "PK\x03\x04abcd" + canary, movie + numbers(0) + "free" + blank},
-		"a short trailer":        {movie + canary, movie + blank},
-		"an interrupted call":    {movie + "PK\x03\x04free" + canary, movie + numbers(0) + "free" + blank},
-		"a cut recording stays":  {movie + numbers(1000) + "mdat" + "frames", movie + numbers(1000) + "mdat" + "frames"},
-		"a track of places":      {atom("mdat", "a", canary, canary, "b", canary, "c", canary, "d") + listed, atom("mdat", "a", blank, blank, "b", blank, "c", blank, "d") + listed},
+		"a size of 64 bits":     {movie + numbers(1) + "meta" + numbers(0, 22) + canary, movie + numbers(1) + "free" + numbers(0, 22) + blank},
+		"a box up to the end":   {movie + numbers(0) + "meta" + canary, movie + numbers(0) + "free" + blank},
+		"times of 64 bits":      {atom("moov", atom("mvhd", numbers(1<<24, 1, 2, 3, 4, 600))), atom("moov", atom("mvhd", numbers(1<<24, 0, 0, 0, 0, 600)))},
+		"an appended archive":   {movie + "PK\x03\x04abcd" + canary, movie + numbers(0) + "free" + blank},
+		"a short trailer":       {movie + canary, movie + blank},
+		"an interrupted call":   {movie + "PK\x03\x04free" + canary, movie + numbers(0) + "free" + blank},
+		"a cut recording stays": {movie + numbers(1000) + "mdat" + "frames", movie + numbers(1000) + "mdat" + "frames"},
+		"a track of places": {
+			atom("mdat", "a", canary, canary, "b", canary, "c", canary, "d") + listed,
+			atom("mdat", "a", blank, blank, "b", blank, "c", blank, "d") + listed,
+		},
 		"one with fixed sizes":   {atom("mdat", "a", canary, "b") + fixed, atom("mdat", "a", blank, "b") + fixed},
 		"one that points astray": {atom("mdat", "a", canary) + astray, atom("mdat", "a", blank) + astray},
 	} {
@@ -280,7 +292,15 @@ func TestVideo_BatchesIOForTinySamples(t *testing.T) {
 	for i := range offsets {
 		offsets[i] = 24 + 2*(i*7919%samples) // In no order.
 	}
-	movie := atom("moov", track("meta", atom("stco", numbers(0, samples), numbers(offsets...)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stsz", numbers(0, 1, samples))))
+	movie := atom(
+		"moov",
+		track(
+			"meta",
+			atom("stco", numbers(0, samples), numbers(offsets...)),
+			atom("stsc", numbers(0, 1, 1, 1, 1)),
+			atom("stsz", numbers(0, 1, samples)),
+		),
+	)
 	writes := func() (n int) {
 		all, err := os.ReadFile("/proc/self/io")
 		if _, count, ok := strings.Cut(string(all), "syscw:"); err == nil && ok {

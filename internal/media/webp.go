@@ -170,7 +170,9 @@ func (w *webpParser) addFrame(f webpFrame, x, y, width, height int64) error {
 	}
 	body.join(f.chunks)
 	still := webpFile(body)
-	w.still, w.origin, w.decode = &still, image.Pt(int(x), int(y)), decodeWebP
+	w.still = &still
+	w.origin = image.Pt(int(x), int(y))
+	w.decode = decodeWebP
 	if !f.lossless {
 		// The decoder also holds the whole chunk.
 		w.decoderBytes = 2*(width+16)*(height+16) + f.chunks.size

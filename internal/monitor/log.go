@@ -37,7 +37,8 @@ func (l *Log) Write(text []byte) (int, error) {
 	l.bytes = l.bytes + len(rest)
 	for len(l.lines) > maxLogLines || l.bytes > maxLogBytes {
 		l.bytes -= len(l.lines[0].rest)
-		l.lines[0], l.lines = line{}, l.lines[1:]
+		l.lines[0] = line{}
+		l.lines = l.lines[1:]
 	}
 	return len(text), nil
 }

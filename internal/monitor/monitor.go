@@ -181,10 +181,14 @@ func (m *Monitor) Report(span string) (Report, error) {
 	hour := r.since(m.hour[0])
 	report.Notices = append(report.Notices, slices.Concat(hour.fileNotices(), hour.relayNotices())...)
 	for _, metric := range gone {
-		report.Notices = append(report.Notices, Notice{What: "A metric is missing", Why: "The server does not report " + metric + ", so statistics that depend on it are unavailable."})
+		report.Notices = append(report.Notices, Notice{
+			What: "A metric is missing",
+			Why:  "The server does not report " + metric + ", so statistics that depend on it are unavailable.",
+		})
 	}
 	if span != "" {
-		report.Methods, report.Chart = hour.slowest(), m.chart(span, r)
+		report.Methods = hour.slowest()
+		report.Chart = m.chart(span, r)
 	}
 	return report, nil
 }

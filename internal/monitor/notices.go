@@ -36,7 +36,14 @@ func (s Stats) notices() (all []Notice) {
 	took := fmt.Sprintf("The p99 latency is %.0f ms. ", s[SendMs])
 	switch idle, known := s[CoresIdle]; {
 	case s[DiskHangsMs] > hangsMs:
-		say("The disk is not responding", fmt.Sprintf("A write has been blocked for %.0f s. No writes are acknowledged until it completes.", s[DiskHangsMs]/1000), "storage")
+		say(
+			"The disk is not responding",
+			fmt.Sprintf(
+				"A write has been blocked for %.0f s. No writes are acknowledged until it completes.",
+				s[DiskHangsMs]/1000,
+			),
+			"storage",
+		)
 	case s[SendMs] <= BudgetMs:
 	case s[Stalls] > 0:
 		say("Messages are slow: the store cannot keep up", took+"Writes are stalled by compaction. Use a faster disk or "+

@@ -62,7 +62,8 @@ func read(families []*dto.MetricFamily, at time.Time) snapshot {
 			case m.Counter != nil:
 				r.counters[name] += m.Counter.GetValue()
 			case m.Histogram != nil && len(m.Label) == 0:
-				r.histograms[name], r.counters[name] = histogramOf(m.Histogram), m.Histogram.GetSampleSum()
+				r.histograms[name] = histogramOf(m.Histogram)
+				r.counters[name] = m.Histogram.GetSampleSum()
 			}
 		}
 	}
@@ -119,7 +120,8 @@ func histogramOf(h *dto.Histogram) histogram {
 	all := histogram{}
 	below := uint64(0)
 	for _, b := range h.Bucket {
-		all[b.GetUpperBound()], below = float64(b.GetCumulativeCount()-below), b.GetCumulativeCount()
+		all[b.GetUpperBound()] = float64(b.GetCumulativeCount() - below)
+		below = b.GetCumulativeCount()
 	}
 	all[math.Inf(1)] += float64(h.GetSampleCount() - below)
 	return all

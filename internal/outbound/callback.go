@@ -73,7 +73,8 @@ func (c Callback) Webhook() Webhook {
 // Redirect returns c with a URL that the tenant chose. The operator's InsecureURLs applies only to the
 // original host.
 func (c Callback) Redirect(target string) (Callback, error) {
-	c.URL, c.InsecureURLs = target, c.InsecureURLs && hostOf(target) == hostOf(c.URL)
+	c.InsecureURLs = c.InsecureURLs && hostOf(target) == hostOf(c.URL)
+	c.URL = target
 	return c, c.validateURL()
 }
 

@@ -28,7 +28,8 @@ func dialUntrusted(t *http.Transport) func(ctx context.Context, network, address
 			return nil, err
 		}
 		config := t.TLSClientConfig.Clone()
-		config.ServerName, config.InsecureSkipVerify = host, true // VerifyConnection checks the certificate instead.
+		config.ServerName = host
+		config.InsecureSkipVerify = true // VerifyConnection checks the certificate instead.
 		config.VerifyConnection = func(s tls.ConnectionState) error { return verify(s.PeerCertificates, host, config.RootCAs) }
 		ctx, cancel := context.WithTimeout(ctx, t.TLSHandshakeTimeout)
 		defer cancel()

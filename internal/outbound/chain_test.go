@@ -58,7 +58,8 @@ func TestVerify_TriesOneCertificatePath(t *testing.T) {
 		}
 		s.StartTLS()
 		transport := NewTransport(false)
-		transport.DialContext, transport.TLSClientConfig.RootCAs = (&net.Dialer{}).DialContext, x509.NewCertPool()
+		transport.DialContext = (&net.Dialer{}).DialContext
+		transport.TLSClientConfig.RootCAs = x509.NewCertPool()
 		transport.TLSClientConfig.RootCAs.AddCert(root.Certificate)
 		resp, err := (&http.Client{Transport: transport}).Get(s.URL)
 		if err == nil {

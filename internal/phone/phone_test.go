@@ -142,7 +142,9 @@ func TestPhone_DropsGreetingAtNewPrivatePlace(t *testing.T) {
 	sees(&me, &other, evening)
 	me.Private = geo.PrivacyZones{north(0, 20)}
 	sees(&me, &other, evening.Add(MinContactTime))
-	_ = other.Discover(Sighting{"a", -60, evening.Add(MinContactTime)}, SimulatedRadio(&me, Sighting{"b", -60, evening.Add(MinContactTime)})) // The words show it.
+	// The words show it.
+	_ = other.Discover(Sighting{"a", -60, evening.Add(MinContactTime)},
+		SimulatedRadio(&me, Sighting{"b", -60, evening.Add(MinContactTime)}))
 	if len(me.Words())+len(other.Words()) > 0 {
 		t.Error("they have met")
 	}

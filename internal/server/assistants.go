@@ -57,9 +57,17 @@ func (n *Node) translationService() service {
 	return service{
 		Open: func() error {
 			n.translations = translate.New(translate.Deps{
-				Registry: n.registry, Node: n.Host, Files: n.Files, Register: n.processorRegister, Reviewer: n.assistants.Reviewer, Steady: monotonicNow, Log: n.Log,
-				Tenants: n.Tenants, Settings: func(t *tenancy.Tenant) translate.Tenant { return n.configOf(t).TranslationConfig(t.Name) }, Pool: n.outbound,
-				Mutant: n.Config.Mutant,
+				Registry: n.registry,
+				Node:     n.Host,
+				Files:    n.Files,
+				Register: n.processorRegister,
+				Reviewer: n.assistants.Reviewer,
+				Steady:   monotonicNow,
+				Log:      n.Log,
+				Tenants:  n.Tenants,
+				Settings: func(t *tenancy.Tenant) translate.Tenant { return n.configOf(t).TranslationConfig(t.Name) },
+				Pool:     n.outbound,
+				Mutant:   n.Config.Mutant,
 			})
 			return nil
 		},

@@ -99,7 +99,10 @@ func (o Operator) listAudit(_ string, req httpapi.AuditRequest) (httpapi.AuditPa
 	if err != nil {
 		return httpapi.AuditPage{}, err
 	}
-	found, err := operatorCall[*pb.ListAuditResponse](o, by, &pb.AuditPageRequest{Log: id, Page: &pb.ListAuditRequest{Cursor: req.Cursor, UserId: req.User, CaseId: req.Case}})
+	found, err := operatorCall[*pb.ListAuditResponse](o, by, &pb.AuditPageRequest{
+		Log:  id,
+		Page: &pb.ListAuditRequest{Cursor: req.Cursor, UserId: req.User, CaseId: req.Case},
+	})
 	page := httpapi.AuditPage{Entries: []httpapi.AuditEntry{}, Cursor: found.GetCursor()}
 	for _, item := range found.GetItems() {
 		e := item.Entry

@@ -256,14 +256,22 @@ func (n *Node) copyObjects(ctx context.Context, dir string) (done httpapi.Backup
 	if err != nil {
 		return done, err
 	}
-	db, err := storage.Open(storage.Config{Dir: dir, Keys: n.DB.Keys(), ReadOnly: true, CacheBytes: backupCacheBytes, MemTableBytes: backupCacheBytes, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{
+		Dir:           dir,
+		Keys:          n.DB.Keys(),
+		ReadOnly:      true,
+		CacheBytes:    backupCacheBytes,
+		MemTableBytes: backupCacheBytes,
+		Logger:        slog.New(slog.DiscardHandler),
+	})
 	if err != nil {
 		return done, err
 	}
 	rows := db.View()
 	err = feature.Objects(n.Host.Registry, rows, func(object feature.Object) error {
 		o := StoredObject(object)
-		name, want := o.Name, o.StoredBytes()
+		name := o.Name
+		want := o.StoredBytes()
 		if want == 0 {
 			return nil // Unfinished uploads restart after a restore.
 		}

@@ -81,7 +81,11 @@ func (o Operator) setBotPayments(operator string, req httpapi.BotPaymentsRequest
 	if err != nil {
 		return none, err
 	}
-	info, err := operatorCall[*pb.PaymentProviderInfo](o, manager, &pb.SetPaymentProviderRequest{BotId: bot.BotId, Key: req.Key, WebhookSecret: req.WebhookSecret})
+	info, err := operatorCall[*pb.PaymentProviderInfo](o, manager, &pb.SetPaymentProviderRequest{
+		BotId:         bot.BotId,
+		Key:           req.Key,
+		WebhookSecret: req.WebhookSecret,
+	})
 	return httpapi.BotPayments{ProviderToken: info.GetToken(), WebhookURL: o.baseURL(manager.Tenant) + info.GetWebhookPath()}, err
 }
 

@@ -12,7 +12,13 @@ func (n *Node) callService() service {
 		Open: func() (err error) {
 			secret := n.DB.Secret()
 			n.Calls, err = calls.Open(n.Config.Calls, calls.Deps{
-				Registry: n.registry, Node: n.Host, Limiter: n.Tenants.Limiter(), DefaultListen: n.Config.DefaultRelayListen(), Secret: secret[:], Log: n.Log, Metrics: n.Metrics,
+				Registry:      n.registry,
+				Node:          n.Host,
+				Limiter:       n.Tenants.Limiter(),
+				DefaultListen: n.Config.DefaultRelayListen(),
+				Secret:        secret[:],
+				Log:           n.Log,
+				Metrics:       n.Metrics,
 			})
 			return err
 		},

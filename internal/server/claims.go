@@ -45,7 +45,8 @@ func (n *Node) checkPolicy(_ string, req doctor.Request) (PolicyReport, error) {
 func (d diagnosis) checkClaim(c claims.Claim) (all findings) {
 	for _, setting := range c.Settings {
 		if !d.hasSetting(setting) { // A feature that is off harms no user, so this is not a failure.
-			all = append(all, doctor.Warning.Findingf("This needs %s, which is not configured.", setting).WithFix("Configure it, or remove this claim from your policy. See /docs/claims."))
+			all = append(all, doctor.Warning.Findingf("This needs %s, which is not configured.", setting).
+				WithFix("Configure it, or remove this claim from your policy. See /docs/claims."))
 		}
 	}
 	if c.Status == claims.Config && len(c.Settings) == 0 {
@@ -105,7 +106,11 @@ func (d diagnosis) checkConfigClaim(id string) findings {
 	case "encryption-at-rest":
 		return failUnless(atRest.Protection != legal.NotEncrypted && !atRest.PlaintextFiles, "Some data is not encrypted.", "See /docs/encryption-at-rest.")
 	case "split-key":
-		return failUnless(atRest.Protection == legal.KeySplit, protectionSummaries[atRest.Protection], "Require several key holders. See /docs/encryption-at-rest.")
+		return failUnless(
+			atRest.Protection == legal.KeySplit,
+			protectionSummaries[atRest.Protection],
+			"Require several key holders. See /docs/encryption-at-rest.",
+		)
 	case "backups":
 		current := d.backups.schedule != nil && !d.lastBackup().IsZero() && d.backupOverdue() <= backupGrace
 		return failUnless(current, "Backups are not scheduled, or are overdue.", "Run kith doctor backups.")
@@ -122,7 +127,11 @@ func (d diagnosis) checkConfigClaim(id string) findings {
 	case "terms":
 		return failUnless(settings.Terms != "", "Users see only Kith's built-in privacy notice.", "Set terms. See /docs/people.")
 	case "review-rules":
-		return failUnless(d.hasSetting("review") || len(d.tenant.Policy.Assistants) == 0, "Questions and answers are not reviewed.", "Set review. See /docs/assistants.")
+		return failUnless(
+			d.hasSetting("review") || len(d.tenant.Policy.Assistants) == 0,
+			"Questions and answers are not reviewed.",
+			"Set review. See /docs/assistants.",
+		)
 	}
 	panic("server: no check for the claim " + id)
 }

@@ -87,7 +87,11 @@ func (n *Node) recentLoad() cluster.Load {
 		return cluster.Load{}
 	}
 	s := m.Latest()
-	return cluster.Load{Commands: s[monitor.Commands], CPUPercent: math.Round(100 * s[monitor.CoresUsed] / max(1, s[monitor.Cores])), StoreBytes: uint64(s[monitor.Stored])}
+	return cluster.Load{
+		Commands:   s[monitor.Commands],
+		CPUPercent: math.Round(100 * s[monitor.CoresUsed] / max(1, s[monitor.Cores])),
+		StoreBytes: uint64(s[monitor.Stored]),
+	}
 }
 
 // hashOfSettings hashes the settings that must match on all nodes: those that affect commands or tokens,

@@ -25,11 +25,25 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	n.shown.Store(new(n.Config))
 	n.Console = &console.Console{
 		Server: console.Server{
-			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Profiles: policy.ProfileNames(), Socket: socket, Mailbox: n.Config.Mailbox != nil,
+			Name:     cmp.Or(n.Config.Cluster.Name, machine),
+			Version:  Version,
+			Started:  time.Now().UTC(),
+			Profiles: policy.ProfileNames(),
+			Socket:   socket,
+			Mailbox:  n.Config.Mailbox != nil,
 		},
-		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.recentLog, Webhooks: n.Webhooks, Backups: n.backupStatus, Settings: n.settings, Mailbox: n.Config.Mailbox,
-		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now), Diagnostics: n.diagnostics.Totals,
-		FlushAdCounts: n.sponsored.Flush, DiskRoom: n.Files.DiskRoom,
+		Host:          n.Host,
+		Admin:         Operator{n},
+		Notices:       n.Notices,
+		Log:           n.recentLog,
+		Webhooks:      n.Webhooks,
+		Backups:       n.backupStatus,
+		Settings:      n.settings,
+		Mailbox:       n.Config.Mailbox,
+		Monitor:       monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
+		Diagnostics:   n.diagnostics.Totals,
+		FlushAdCounts: n.sponsored.Flush,
+		DiskRoom:      n.Files.DiskRoom,
 	}
 	n.Console.RegisterRPCs()
 	n.monitor.Store(n.Console.Monitor)
@@ -111,7 +125,8 @@ func (n *Node) settings() (all []console.Setting) {
 			s.Default = cmp.Or(defaults[key], `""`)
 		}
 		if strings.HasSuffix(key, ".url") {
-			s.Value, s.Next = urlPath.ReplaceAllString(s.Value, `$1/…"`), urlPath.ReplaceAllString(s.Next, `$1/…"`)
+			s.Value = urlPath.ReplaceAllString(s.Value, `$1/…"`)
+			s.Next = urlPath.ReplaceAllString(s.Next, `$1/…"`)
 		}
 		if ofPolicy {
 			s.About = parts[3] + " " + policy.KeyOf(parts[3]).About

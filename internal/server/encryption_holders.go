@@ -188,9 +188,11 @@ func (n *Node) describeHolder(name string) httpapi.KeyHolder {
 		h.Location = settings.File
 	case settings.Transit != "":
 		address, _ := url.Parse(settings.Transit) // It was validated.
-		h.Type, h.Location = "transit", address.Redacted()
+		h.Type = "transit"
+		h.Location = address.Redacted()
 	case len(settings.Command) > 0:
-		h.Type, h.Location = "command", settings.Command[0] // The arguments may contain a secret.
+		h.Type = "command"
+		h.Location = settings.Command[0] // The arguments may contain a secret.
 	}
 	return h
 }

@@ -79,7 +79,8 @@ func (n *Node) encryptionStatus() (httpapi.EncryptionStatus, error) {
 		status.CheckedAt = probe.at
 	}
 	ids := n.DB.Keys().IDs()
-	status.Rotating, status.KeyReminder = len(ids) > 1, n.keyConfig().KeyReminder()
+	status.Rotating = len(ids) > 1
+	status.KeyReminder = n.keyConfig().KeyReminder()
 	if failure := n.rotation.failure.Load(); failure != nil {
 		status.RotationError = *failure
 	}

@@ -180,7 +180,9 @@ func (l *erasureList) writeAll() {
 		l.mu.Lock()
 		lines := l.lines
 		waiting := l.waiting
-		l.lines, l.waiting, l.writing = nil, nil, len(waiting) > 0
+		l.lines = nil
+		l.waiting = nil
+		l.writing = len(waiting) > 0
 		l.mu.Unlock()
 		if len(waiting) == 0 {
 			return
@@ -288,7 +290,8 @@ func (n *Node) reapplyErasures() error {
 		reply, err := n.CallAs(entity.Caller{Tenant: tenant, Number: e.User}, "Accounts.Erase", &pb.EraseAccountRequest{Before: e.At, ClaimedAt: e.ClaimedAt})
 		switch {
 		case err != nil && entity.Public(err).Code == entity.Damaged:
-			n.Log.Error("cannot reapply an erasure because the store is damaged; a restored store may expose the user's messages", "tenant", e.Tenant, "user", e.User)
+			n.Log.Error("cannot reapply an erasure because the store is damaged; a restored store may expose the user's messages",
+				"tenant", e.Tenant, "user", e.User)
 		case err != nil:
 			return fmt.Errorf("erase user %d of %s again: %w", e.User, e.Tenant, err)
 		case reply.(*pb.EraseAccountResponse).Begun:

@@ -53,7 +53,8 @@ func otherDescriptors(c config.Config) (n int) {
 	if c.Cluster.Listen != "" || c.ClusterFolders().IsMember() { // A server that becomes a cluster while running relies on spareFiles.
 		n += cluster.Descriptors
 	}
-	return n + transferDescriptors(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
+	return n + transferDescriptors(c) + c.HTTP.MaxConns + httpapi.InternalConns +
+		webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }
 
 // transferDescriptors returns how many file descriptors the file service and backups may need.

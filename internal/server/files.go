@@ -73,11 +73,22 @@ func (n *Node) openFiles() error {
 		storedBytes = n.storedBytes
 	}
 	n.Files, err = files.New(files.Deps{
-		Registry: registry, Store: store, Peers: n.clusterFiles, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(), UploadStallTimeout: n.Config.Files.UploadStallTimeout,
-		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // As the disk fills, reject uploads well before messages.
-		MemoryBytes: n.Config.Files.MemoryBytes, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
-		Tenants: n.Tenants, Scanner: func(t *tenancy.Tenant) files.Scanner { return settingsOf(t).Scanner }, Pool: n.outbound,
-		EncryptAtRest: n.DB.Keys() != nil, StoredBytes: storedBytes,
+		Registry:           registry,
+		Store:              store,
+		Peers:              n.clusterFiles,
+		Dir:                uploads,
+		MaxTransfers:       n.Config.MaxTransfers(),
+		UploadStallTimeout: n.Config.Files.UploadStallTimeout,
+		KeepFree:           2 * uint64(n.Config.Storage.MinFreeBytes), // As the disk fills, reject uploads well before messages.
+		MemoryBytes:        n.Config.Files.MemoryBytes,
+		Post:               n.Webhooks.Post,
+		Log:                n.Log,
+		Metrics:            n.Metrics,
+		Tenants:            n.Tenants,
+		Scanner:            func(t *tenancy.Tenant) files.Scanner { return settingsOf(t).Scanner },
+		Pool:               n.outbound,
+		EncryptAtRest:      n.DB.Keys() != nil,
+		StoredBytes:        storedBytes,
 	})
 	return err
 }
@@ -97,7 +108,9 @@ func (n *Node) storedBytes(t *tenancy.Tenant) uint64 {
 func (n *Node) requireFilesDisk(registry *entity.Registry) error {
 	dir := filepath.Join(n.Config.FilesDir(), datadir.Objects)
 	all, missing := os.ReadDir(dir) // A tenant's directory outlives its rows.
-	if n.Config.Files.S3.Set() || n.Config.ClusterFolders().IsMember() || slices.ContainsFunc(all, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
+	if n.Config.Files.S3.Set() ||
+		n.Config.ClusterFolders().IsMember() ||
+		slices.ContainsFunc(all, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
 		return nil
 	}
 	if has, ever := n.stored(registry); !has && (!ever || !errors.Is(missing, fs.ErrNotExist)) { // A restore without objects leaves an empty directory.
@@ -312,6 +325,8 @@ func (n *Node) storedFiles() prometheus.Collector {
 		return sum
 	}
 	var total tenancy.Summary[float64]
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_files_stored_bytes", Help: "Total size of uploaded files and thumbnails, after deduplication. Each replica set reports its own part."},
-		func() float64 { return total.Get(n.Tenants, time.Now(), read) })
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "kith_files_stored_bytes",
+		Help: "Total size of uploaded files and thumbnails, after deduplication. Each replica set reports its own part.",
+	}, func() float64 { return total.Get(n.Tenants, time.Now(), read) })
 }

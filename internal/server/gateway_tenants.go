@@ -88,7 +88,10 @@ func (g *Gateway) importTenant(text []byte) (*tenancy.Tenant, error) {
 		return nil, err
 	}
 	pol := policy.WithOverrides(e.Profile, e.Overrides)
-	tokens, err := auth.NewTenant(auth.Tenant{Name: e.Name, Number: e.Number, Audience: e.Audience, Keys: keys, Policy: pol, Suspended: e.Suspended}, gatewayTokensOf(old))
+	tokens, err := auth.NewTenant(
+		auth.Tenant{Name: e.Name, Number: e.Number, Audience: e.Audience, Keys: keys, Policy: pol, Suspended: e.Suspended},
+		gatewayTokensOf(old),
+	)
 	if err != nil {
 		return nil, err
 	}

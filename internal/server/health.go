@@ -45,7 +45,8 @@ func (n *Node) readinessChecks() []httpapi.Check {
 // damage returns an error if the store is known to be damaged.
 func (n *Node) damage() error {
 	if bad := n.DB.Damaged(); len(bad) > 0 {
-		return fmt.Errorf("parts of %s are damaged and cannot be read; stop the server and run kith verify for details and recovery steps", strings.Join(bad, ", "))
+		return fmt.Errorf("parts of %s are damaged and cannot be read; stop the server and run kith verify for details and recovery steps",
+			strings.Join(bad, ", "))
 	}
 	return nil
 }

@@ -64,7 +64,8 @@ func (n *Node) openClients() error {
 	registry := n.registry
 	hub := n.hub
 	n.Verifier = auth.NewVerifier(func(name string) *auth.Tenant { return tokensOf(n.Tenants.Named(name)) }, n.Host.Now)
-	n.Verifier.Latest, n.Verifier.OnPersonalID = n.Host.MaxNow, n.personalIDs
+	n.Verifier.Latest = n.Host.MaxNow
+	n.Verifier.OnPersonalID = n.personalIDs
 	// Cache verified tokens, which clients reuse across HTTP requests and WebSocket connections.
 	n.tokens = auth.NewCache(n.Verifier, auth.DefaultCacheSize)
 	hub.Activity = activity.NewRecorder(registry, n.Host, n.Host.Now)
@@ -77,16 +78,28 @@ func (n *Node) openClients() error {
 		return err
 	}
 	limits := n.Config.HTTP
-	limits.Origins, limits.Proxies, limits.HTTPS = n.Config.Origins, proxies, n.Config.IsHTTPS()
+	limits.Origins = n.Config.Origins
+	limits.Proxies = proxies
+	limits.HTTPS = n.Config.IsHTTPS()
 	var page fs.FS
 	if n.Config.Web {
 		page = web.Files()
 	}
 	n.HTTP, err = httpapi.New(limits, httpapi.Deps{
-		Registry: registry, Submitter: backend{n.Host, n.tracer.Sample(n.submitUnlessSuspended), n.Files}, Tokens: n.tokens, Requests: n.requests, SignOuts: hub.SignOuts,
-		Policy: n.Tenants.Policy, Now: monotonicNow, Metrics: n.Metrics, Log: n.Log, Page: page, Map: n.Config.Map,
-		Connect: n.Config.Calls.LiveKit.Origins(),
-		Tenant:  n.Host.Tenant, Activity: hub.Activity,
+		Registry:  registry,
+		Submitter: backend{n.Host, n.tracer.Sample(n.submitUnlessSuspended), n.Files},
+		Tokens:    n.tokens,
+		Requests:  n.requests,
+		SignOuts:  hub.SignOuts,
+		Policy:    n.Tenants.Policy,
+		Now:       monotonicNow,
+		Metrics:   n.Metrics,
+		Log:       n.Log,
+		Page:      page,
+		Map:       n.Config.Map,
+		Connect:   n.Config.Calls.LiveKit.Origins(),
+		Tenant:    n.Host.Tenant,
+		Activity:  hub.Activity,
 	})
 	for _, s := range n.services {
 		if s.Mount != nil && err == nil {
@@ -101,7 +114,15 @@ func (n *Node) openClients() error {
 
 // newSocketServer returns the server for client connections. reserve is the number of file descriptors
 // that the rest of the process needs.
-func newSocketServer(cfg config.Config, hub *session.Hub, tls *certs.Source, proxies ratelimit.Proxies, reserve int, log *slog.Logger, metrics prometheus.Registerer) (*socket.Server, error) {
+func newSocketServer(
+	cfg config.Config,
+	hub *session.Hub,
+	tls *certs.Source,
+	proxies ratelimit.Proxies,
+	reserve int,
+	log *slog.Logger,
+	metrics prometheus.Registerer,
+) (*socket.Server, error) {
 	s, err := socket.New(socket.Config{
 		Hub: hub, Listen: cfg.Listen.Listeners(), Origins: cfg.Origins,
 		TLS: tls.Config(), Insecure: cfg.Listen.Insecure, Shared: cfg.Listen.Shared,
@@ -185,8 +206,17 @@ func (n *Node) openOperator() error {
 		return err
 	}
 	n.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
-		Checks: n.readinessChecks(), Metrics: n.Metrics, Brief: n.briefMetrics, Admin: Operator{n}, Console: n.openConsole(socket), Version: Version, Log: n.Log,
-		DataDir: n.Config.DataDir, Socket: socket, Names: n.Config.Operator.Names, MetricsTokenFile: n.Config.Operator.MetricsTokenFile,
+		Checks:           n.readinessChecks(),
+		Metrics:          n.Metrics,
+		Brief:            n.briefMetrics,
+		Admin:            Operator{n},
+		Console:          n.openConsole(socket),
+		Version:          Version,
+		Log:              n.Log,
+		DataDir:          n.Config.DataDir,
+		Socket:           socket,
+		Names:            n.Config.Operator.Names,
+		MetricsTokenFile: n.Config.Operator.MetricsTokenFile,
 	})
 	return err
 }

@@ -233,7 +233,15 @@ func (n *Node) tracingService() service {
 
 func (n *Node) openErasures() error {
 	n.purger = newPurger(n.Config, n.DB, n.purgeIndexAndLog, n.Log)
-	n.Erasures = &erasureList{webhooks: n.tenantsServer(), data: n.Config.DataDir, backups: n.BackupDir, bucket: n.backups.Bucket, db: n.DB, purger: n.purger, log: n.Log}
+	n.Erasures = &erasureList{
+		webhooks: n.tenantsServer(),
+		data:     n.Config.DataDir,
+		backups:  n.BackupDir,
+		bucket:   n.backups.Bucket,
+		db:       n.DB,
+		purger:   n.purger,
+		log:      n.Log,
+	}
 	n.Erasures.toOthers = cluster.Broadcast(n.Host, "erased", n.Erasures.addFromPeer)
 	return nil
 }

@@ -23,7 +23,10 @@ func TestFileDescriptors_DefaultsFitInTwentyThousand(t *testing.T) {
 }
 
 func TestFileDescriptors_TooManyConnectionsFailAtStart(t *testing.T) {
-	c, err := config.Load(config.Flags{DataDir: t.TempDir(), Set: []string{"max_connections=1000000", "http.max_conns=1048576", "storage.min_free_bytes=0"}}, nil)
+	c, err := config.Load(config.Flags{
+		DataDir: t.TempDir(),
+		Set:     []string{"max_connections=1000000", "http.max_conns=1048576", "storage.min_free_bytes=0"},
+	}, nil)
 	must(t, err)
 	n, err := New(c, slog.New(slog.DiscardHandler), false)
 	if err == nil {

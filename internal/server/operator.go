@@ -86,7 +86,11 @@ func (o Operator) Keys(operator string, req httpapi.KeysRequest) (all httpapi.Ke
 	if req.Create != "" {
 		var key *pb.ServerKey
 		if key, err = o.describeKey(req); err == nil {
-			err = o.record(t.Number, httpapi.OperatorAction{Operator: operator, Action: "key.create", Detail: req.Create + ": " + strings.Join(shownKey(key).Scopes, ", ")})
+			err = o.record(t.Number, httpapi.OperatorAction{
+				Operator: operator,
+				Action:   "key.create",
+				Detail:   req.Create + ": " + strings.Join(shownKey(key).Scopes, ", "),
+			})
 		}
 		if err == nil {
 			all.Key, key.Hash = auth.NewServerKey(t.Name)

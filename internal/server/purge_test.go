@@ -33,7 +33,14 @@ func TestPurger_BatchesManyErasures(t *testing.T) {
 func TestPurger_LaterErasuresDoNotDelayPurge(t *testing.T) {
 	n, _, _ := reloadableNode(t, "")
 	now := time.Now()
-	p := &purger{db: n.DB, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: n.Log, began: now.Unix() - 3600, now: func() time.Time { return now }}
+	p := &purger{
+		db:    n.DB,
+		every: 24 * time.Hour,
+		path:  filepath.Join(t.TempDir(), "purged"),
+		log:   n.Log,
+		began: now.Unix() - 3600,
+		now:   func() time.Time { return now },
+	}
 	first := now.Add(PurgeAfter).Unix()
 	for range 2 {
 		p.noteErasure()
@@ -53,12 +60,19 @@ func TestPurger_IndexWaitDoesNotDelayPurge(t *testing.T) {
 	began := time.Now()
 	worked := time.Duration(0)
 	behind := errors.New("the index is behind")
-	p := &purger{db: n.DB, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: n.Log, now: time.Now, beside: func(context.Context, bool) error {
-		worked = time.Since(began)
-		for time.Since(began) < worked+time.Millisecond {
-		}
-		return behind
-	}}
+	p := &purger{
+		db:    n.DB,
+		every: 24 * time.Hour,
+		path:  filepath.Join(t.TempDir(), "purged"),
+		log:   n.Log,
+		now:   time.Now,
+		beside: func(context.Context, bool) error {
+			worked = time.Since(began)
+			for time.Since(began) < worked+time.Millisecond {
+			}
+			return behind
+		},
+	}
 	if rest, err := p.purge(t.Context()); !errors.Is(err, behind) || rest > max(PurgeAfter, purgeRest*worked) {
 		t.Errorf("after %v of work it rests for %v: %v", worked, rest, err)
 	}

@@ -211,8 +211,11 @@ func (n *Node) reloadSettings(t *tenancy.Tenant, read config.Tenant, geoIPs geoI
 	geoIP, err := geoIPs.read(read.SignIn)
 	if err == nil {
 		next.SignIn = read.SignIn
-	} else if n.notReloaded("failed to reload sign-in settings", "tenant", t.Name, "error", err); s.signIn != nil {
-		geoIP = s.signIn.GeoIP
+	} else {
+		n.notReloaded("failed to reload sign-in settings", "tenant", t.Name, "error", err)
+		if s.signIn != nil {
+			geoIP = s.signIn.GeoIP
+		}
 	}
 	if err := n.checkReloadedRegion(t, next); err != nil {
 		n.notReloaded("failed to reload data processors", "tenant", t.Name, "error", err)

@@ -91,7 +91,12 @@ func reloadableNode(t *testing.T, text string) (n *Node, log *logBuffer, file st
 	file = filepath.Join(t.TempDir(), "kith.toml")
 	must(t, os.WriteFile(file, []byte(text), 0o600))
 	flags := config.Flags{File: file, DataDir: t.TempDir(), Set: []string{
-		"listen.ws=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200", "storage.min_free_bytes=0",
+		"listen.ws=127.0.0.1:0",
+		"listen.http=127.0.0.1:0",
+		"listen.internal=127.0.0.1:0",
+		"max_connections=200",
+		"http.max_conns=200",
+		"storage.min_free_bytes=0",
 	}}
 	cfg, err := config.Load(flags, nil)
 	must(t, err)

@@ -14,7 +14,8 @@ func (o Operator) Tail(by string, req httpapi.TailRequest) (httpapi.TailResult, 
 	sets, err := o.tail(leaderTailRequest{by, req})
 	all := httpapi.TailResult{After: httpapi.TailCursor{}, Events: []httpapi.TailEvent{}}
 	for _, s := range sets {
-		all.After[s.Set], all.Events = s.After, append(all.Events, s.Events...)
+		all.After[s.Set] = s.After
+		all.Events = append(all.Events, s.Events...)
 		all.Missed = all.Missed || s.Missed
 		all.Tenants = s.Tenants
 	}

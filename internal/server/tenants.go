@@ -87,7 +87,14 @@ func (n *Node) buildStoredTenant(s *StoredTenant, removed []entity.Tenant) (*ten
 	if err != nil {
 		return nil, err
 	}
-	t := &tenancy.Tenant{Name: s.Name, Number: s.Number, Policy: &settings.Policy, Stored: true, Suspended: s.Suspended, Settings: &tenantSettings{Tenant: settings}}
+	t := &tenancy.Tenant{
+		Name:      s.Name,
+		Number:    s.Number,
+		Policy:    &settings.Policy,
+		Stored:    true,
+		Suspended: s.Suspended,
+		Settings:  &tenantSettings{Tenant: settings},
+	}
 	t.Org = s.Org
 	t.App = s.App
 	t.ClientID = s.ClientID
@@ -113,7 +120,12 @@ func (n *Node) publishTenants(changed []*tenancy.Tenant, removed []entity.Tenant
 
 // replaceTenants updates a registry, and then revokes the token keys that are no longer valid. It returns
 // the number of revoked keys by tenant.
-func replaceTenants(r *tenancy.Registry, changed []*tenancy.Tenant, removed []entity.Tenant, tokens func(*tenancy.Tenant) *auth.Tenant) (revoked map[entity.Tenant]int) {
+func replaceTenants(
+	r *tenancy.Registry,
+	changed []*tenancy.Tenant,
+	removed []entity.Tenant,
+	tokens func(*tenancy.Tenant) *auth.Tenant,
+) (revoked map[entity.Tenant]int) {
 	before := map[entity.Tenant]*auth.Tenant{}
 	revoked = map[entity.Tenant]int{}
 	for _, t := range changed {
@@ -160,7 +172,16 @@ func (n *Node) setSignIn(t *tenancy.Tenant, geoIP signin.GeoIP) {
 		t.Host = strings.ToLower(u.Hostname())
 	}
 	if accounts := n.configOf(t).HasAccounts(t.Name); accounts || t.Stored {
-		s.signIn = &signin.Tenant{Config: s.SignIn, Name: t.Name, Number: t.Number, Policy: t.Policy, Audience: s.tokens.Audience, Key: s.key, GeoIP: geoIP, TokensOnly: !accounts}
+		s.signIn = &signin.Tenant{
+			Config:     s.SignIn,
+			Name:       t.Name,
+			Number:     t.Number,
+			Policy:     t.Policy,
+			Audience:   s.tokens.Audience,
+			Key:        s.key,
+			GeoIP:      geoIP,
+			TokensOnly: !accounts,
+		}
 	}
 }
 

@@ -264,7 +264,8 @@ func (o Operator) Token(operator string, req httpapi.TokenRequest) (token httpap
 		return token, errInvalidOperatorArgument.With(err)
 	}
 	if _, _, refused := o.Verifier.Verify(token.Token); refused != nil && !t.Suspended {
-		return httpapi.Token{}, errInvalidOperatorArgument.With("the tenant would reject the token (" + refused.Error() + "); if it has its own EdDSA key, sign with that key")
+		return httpapi.Token{}, errInvalidOperatorArgument.With("the tenant would reject the token (" + refused.Error() +
+			"); if it has its own EdDSA key, sign with that key")
 	}
 	if _, err := o.recordToken(operator, req); err != nil {
 		return httpapi.Token{}, err

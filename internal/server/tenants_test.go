@@ -146,7 +146,12 @@ func TestTenants_ChangedSettingsApplyAtOnce(t *testing.T) {
 		delivered <- string(body)
 	}))
 	defer hook.Close()
-	acme.Settings.Webhook = outbound.Webhook{URL: hook.URL, Secret: "whsec_" + strings.Repeat("c2VjcmV0", 6), InsecureHTTP: true, InsecurePrivateAddresses: true}
+	acme.Settings.Webhook = outbound.Webhook{
+		URL:                      hook.URL,
+		Secret:                   "whsec_" + strings.Repeat("c2VjcmV0", 6),
+		InsecureHTTP:             true,
+		InsecurePrivateAddresses: true,
+	}
 	acme.Settings.SignIn.URL = "https://acme.example"
 	entity.MessageTTL.Set(&acme.Settings.Policy, 77*24*time.Hour)
 	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
@@ -197,7 +202,9 @@ func usageOf(t *testing.T, n *Node) (u usage) {
 	runtime.GC() // Empties sync.Pools.
 	runtime.ReadMemStats(&memory)
 	open, _ := os.ReadDir("/dev/fd")
-	u.heap, u.goroutines, u.descriptors = int(memory.HeapAlloc), runtime.NumGoroutine(), len(open)+otherDescriptors(n.Config)
+	u.heap = int(memory.HeapAlloc)
+	u.goroutines = runtime.NumGoroutine()
+	u.descriptors = len(open) + otherDescriptors(n.Config)
 	u.cpu = time.Duration(process.Utime.Nano() + process.Stime.Nano())
 	return u
 }
@@ -227,7 +234,8 @@ func TestTenants_IdleCost(t *testing.T) {
 		goroutines := u.goroutines - base.goroutines
 		descriptors := u.descriptors - base.descriptors
 		series := u.series - base.series
-		t.Logf("%d tenants: %d bytes each; in total %d goroutines, %d descriptors, %d series, %v of CPU", count, heap, goroutines, descriptors, series, u.cpu-base.cpu)
+		t.Logf("%d tenants: %d bytes each; in total %d goroutines, %d descriptors, %d series, %v of CPU",
+			count, heap, goroutines, descriptors, series, u.cpu-base.cpu)
 		if noise := count / 4; heap > 20<<10 || goroutines > noise || descriptors > noise || series > maxSeries {
 			t.Error("idle tenants cost too much")
 		}

@@ -78,7 +78,8 @@ func (a allocator) AllocatePacketConn(c turn.AllocateListenerConfig) (net.Packet
 		queue: make(chan packet, maxQueuedPackets), closed: make(chan struct{}),
 	}
 	s.usedAt.Store(a.now().UnixNano())
-	a.sockets[s.addr.Port], p.sockets = s, append(p.sockets, s)
+	a.sockets[s.addr.Port] = s
+	p.sockets = append(p.sockets, s)
 	return s, s.addr, nil
 }
 

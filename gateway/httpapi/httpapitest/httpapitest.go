@@ -54,10 +54,15 @@ func Start(t *testing.T, mount func(*httpapi.Server) error) *Server {
 	s.Answer(func(*entity.Call) entity.Result { return entity.Result{Err: entity.ErrInternal} })
 	cfg.Proxies = ratelimit.Proxies{netip.MustParsePrefix("127.0.0.1/32")}
 	s.Server, err = httpapi.New(cfg, httpapi.Deps{
-		Registry: r, Submitter: s, Tokens: s, Requests: ratelimit.NewRequests(new(tenancy.Registry)), Metrics: prometheus.NewRegistry(), Log: slog.New(slog.DiscardHandler),
-		Policy:   func(entity.Tenant) *policy.Policy { return &p },
-		SignOuts: func(entity.Caller) uint32 { return s.signOuts.Load() },
-		Now:      func() time.Time { return now },
+		Registry:  r,
+		Submitter: s,
+		Tokens:    s,
+		Requests:  ratelimit.NewRequests(new(tenancy.Registry)),
+		Metrics:   prometheus.NewRegistry(),
+		Log:       slog.New(slog.DiscardHandler),
+		Policy:    func(entity.Tenant) *policy.Policy { return &p },
+		SignOuts:  func(entity.Caller) uint32 { return s.signOuts.Load() },
+		Now:       func() time.Time { return now },
 	})
 	must(t, err)
 	must(t, mount(s.Server))

@@ -129,7 +129,9 @@ func (l Label) Validate() error {
 			errs = append(errs, fmt.Errorf("%s must be one line of at most %d bytes, without extra spaces", s.key, maxNameBytes))
 		}
 	}
-	if u, err := url.Parse(l.Privacy); l.Privacy != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || len(l.Privacy) > maxLinkBytes) {
+	if u, err := url.Parse(l.Privacy); l.Privacy != "" &&
+		(err != nil || u.Scheme != "https" && u.Scheme != "http" ||
+			u.Host == "" || u.User != nil || len(l.Privacy) > maxLinkBytes) {
 		errs = append(errs, errors.New("privacy must be an HTTP or HTTPS URL, such as https://example.com/privacy"))
 	}
 	return errors.Join(errs...)

@@ -47,7 +47,13 @@ func TestRegister_ShowsOnlyDomains(t *testing.T) {
 			t.Errorf("%s is shown as %q, local: %v; want %q elsewhere", address, got.Name, got.Local, want)
 		}
 	}
-	r := Register{Parties: []Party{{Use: Mail, Address: "localhost:25"}, {Use: Mail, Address: "http://[::1]:1"}, {Use: Mail, Address: "localhost:25", Label: Label{Elsewhere: true}}}}
+	r := Register{
+		Parties: []Party{
+			{Use: Mail, Address: "localhost:25"},
+			{Use: Mail, Address: "http://[::1]:1"},
+			{Use: Mail, Address: "localhost:25", Label: Label{Elsewhere: true}},
+		},
+	}
 	if got := r.List("xx").Processors; !got[0].Local || !got[1].Local || got[2].Local {
 		t.Errorf("got %v, want the first two on this machine", got)
 	}

@@ -70,7 +70,8 @@ var (
 	Webhook = declare("The operator's app", "Receives activity from all chats.",
 		key{"event", events}, key{"user_id", account}, key{"conversation_id", where}, key{"in", where}, key{"hidden_from", hidden}, key{"tenant", impersonal})
 	Checker = declare("Message screening", "Checks messages and other shared text before delivery and can reject them.",
-		key{"content", draft}, key{"method", draft}, key{"user_id", account}, key{"conversation_id", where}, key{"seq", where}, key{"in", where}, key{"tenant", impersonal})
+		key{"content", draft}, key{"method", draft}, key{"user_id", account}, key{"conversation_id", where},
+		key{"seq", where}, key{"in", where}, key{"tenant", impersonal})
 	// Callback covers both kinds of callbacks, which send the same fields.
 	Callback = declare(Webhook.title, Webhook.purpose,
 		key{"payload", text}, key{"from", account}, key{"to", account}, key{"eventType", events}, key{"timestamp", events},
@@ -84,7 +85,8 @@ var (
 		key{"ReturnURL", impersonal}, key{"WebhookURL", impersonal})
 
 	Scanner = declare("File scanning", "Scans each file before others can download it.",
-		key{"url", file}, key{"ref", file}, key{"name", fileFacts}, key{"mime", fileFacts}, key{"bytes", fileFacts}, key{"user_id", account}, key{"tenant", impersonal})
+		key{"url", file}, key{"ref", file}, key{"name", fileFacts}, key{"mime", fileFacts}, key{"bytes", fileFacts},
+		key{"user_id", account}, key{"tenant", impersonal})
 	Storage = declare("File storage", "Stores photos, voice messages, videos and documents.",
 		key{"object", file})
 	Backups = declare("Backups", "Stores backups of this server.",

@@ -134,7 +134,8 @@ func (c Config) addRules(b *ruleSet) error {
 		}
 	}
 	if words > maxWords || len(b.patterns) > maxPatterns {
-		errs = append(errs, fmt.Errorf("rules contain %d words and %d patterns; the limit is %d words and %d patterns", words, len(b.patterns), maxWords, maxPatterns))
+		errs = append(errs, fmt.Errorf("rules contain %d words and %d patterns; the limit is %d words and %d patterns",
+			words, len(b.patterns), maxWords, maxPatterns))
 	}
 	return errors.Join(errs...)
 }

@@ -107,7 +107,10 @@ func TestRules_CatchEvasionAndSpareInnocentWords(t *testing.T) {
 			"p1p3 b0mb", "piiipe booomb", "Detonators", "БOMБА", "做炸 弹吧", "做炸彈吧", "用pipe bomb吧", "pipe\nbomb"},
 		"rude":  {"a$$", "what the hell", "hell's bells"},
 		"cards": {"pay 1234  5678\u200b 9012 ３４５６.", "Секретный код"},
-		"":      {"", "bagpipe bombast", "a classic assistant", "as soon as", "he'll come", "room 455", "сор", "бомбардир", "vodka", "01234 5678 9012 3456", "1234 5678 9012 34567"},
+		"": {
+			"", "bagpipe bombast", "a classic assistant", "as soon as", "he'll come", "room 455", "сор", "бомбардир",
+			"vodka", "01234 5678 9012 3456", "1234 5678 9012 34567",
+		},
 	} {
 		for _, text := range texts {
 			want := Verdict{Blocked: category != "", Category: category}

@@ -158,7 +158,8 @@ func (m *phraseMatcher) read(r rune, at int) {
 	if !m.inWord || unspaced {
 		m.step(partialMatch{trieNode: m.root, from: at}, r)
 	}
-	m.open, m.next, m.inWord = m.next, m.open, char && !unspaced
+	m.open, m.next = m.next, m.open
+	m.inWord = char && !unspaced
 	if space {
 		m.run = 0
 	} else if char {
@@ -249,5 +250,6 @@ func isLetter(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
 // isUnspaced reports whether r belongs to a script that does not reliably separate words with spaces.
 func isUnspaced(r rune) bool {
-	return r >= 0x0E00 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar)
+	return r >= 0x0E00 &&
+		unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar)
 }

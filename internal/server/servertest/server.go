@@ -66,7 +66,8 @@ func Config(t testing.TB, dir string, set ...string) config.Config {
 	var environ []string // Secrets are not allowed in flags.
 	for _, hook := range []string{"webhook", "scanner", "review.webhook"} {
 		if strings.Contains(strings.Join(set, " "), "tenants.demo."+hook+".url=") {
-			environ = append(environ, "KITH_TENANTS__DEMO__"+strings.ToUpper(strings.ReplaceAll(hook, ".", "__"))+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
+			environ = append(environ,
+				"KITH_TENANTS__DEMO__"+strings.ToUpper(strings.ReplaceAll(hook, ".", "__"))+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
 		}
 	}
 	c, err := config.Load(Flags(dir, append([]string{"tenants.demo.profile=bench"}, set...)...), environ)
@@ -77,7 +78,12 @@ func Config(t testing.TB, dir string, set ...string) config.Config {
 // Flags returns the flags of a small server that listens on free loopback ports.
 func Flags(dir string, set ...string) config.Flags {
 	return config.Flags{DataDir: dir, Set: append([]string{
-		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
+		"listen.ws=127.0.0.1:0",
+		"listen.tcp=127.0.0.1:0",
+		"listen.http=127.0.0.1:0",
+		"listen.internal=127.0.0.1:0",
+		"max_connections=200",
+		"http.max_conns=200",
 		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB",
 		// These timeouts allow for an overloaded machine, but still catch a shutdown that waits 30 seconds
 		// for a stalled transfer.

@@ -22,7 +22,12 @@ func Keyring(t testing.TB, dir string) *keyring.Keyring {
 // OpenStore opens the store in the data directory of a stopped server. The caller must close it.
 func OpenStore(t testing.TB, dir string) *storage.DB {
 	t.Helper()
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), Keys: Keyring(t, dir), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{
+		Dir:       filepath.Join(dir, datadir.Store),
+		Keys:      Keyring(t, dir),
+		MustExist: true,
+		Logger:    slog.New(slog.DiscardHandler),
+	})
 	must(t, err)
 	return db
 }

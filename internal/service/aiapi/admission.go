@@ -181,7 +181,9 @@ func providerError(f *llm.ProviderError) error {
 		e.Code = "model_refused"
 		e.Err = errAIModelRejected
 	case http.StatusTooManyRequests:
-		e.Status, e.Code, e.Err = http.StatusServiceUnavailable, entity.Overloaded.String(), errAIModelOverloaded
+		e.Status = http.StatusServiceUnavailable
+		e.Code = entity.Overloaded.String()
+		e.Err = errAIModelOverloaded
 	}
 	return e
 }

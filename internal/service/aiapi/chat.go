@@ -278,7 +278,9 @@ func (c *chat) endStream() error {
 	chunks = append(chunks, c.withKithFields(c.chunk(object{}, c.finish)))
 	if c.req.Options.Usage {
 		usage := c.head("chat.completion.chunk")
-		usage["choices"], usage["usage"], chunks = []object{}, c.usage(), append(chunks, usage)
+		usage["choices"] = []object{}
+		usage["usage"] = c.usage()
+		chunks = append(chunks, usage)
 	}
 	for _, chunk := range chunks {
 		if err := c.q.Send(chunk); err != nil {

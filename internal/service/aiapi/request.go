@@ -132,7 +132,8 @@ func parseChat(body []byte) (*chatRequest, error) {
 	if err := decode(body, r); err != nil {
 		return nil, err
 	}
-	r.Request.Stop, r.MaxTokens = r.Stop, cmp.Or(r.MaxCompletionTokens, r.MaxTokens)
+	r.Request.Stop = r.Stop
+	r.MaxTokens = cmp.Or(r.MaxCompletionTokens, r.MaxTokens)
 	for _, raw := range []*json.RawMessage{&r.ToolChoice, &r.ResponseFormat} {
 		if string(*raw) == "null" {
 			*raw = nil

@@ -46,7 +46,8 @@ const dialogParameter = `"dialog":{"type":"integer","description":"Only this one
 
 var tools = []tool{
 	{"search_messages", "Finds messages, posts and comments that have all of some words, the latest first. Without words it returns the latest messages.",
-		`"words":{"type":"string","description":"A few words; empty for the latest messages."},` + dialogParameter + `},"required":["words"]`, (*toolRunner).messages},
+		`"words":{"type":"string","description":"A few words; empty for the latest messages."},` +
+			dialogParameter + `},"required":["words"]`, (*toolRunner).messages},
 	{"list_dialogs", "Lists the conversations and tribes that you may read, with the number of unread messages.", `}`, (*toolRunner).dialogs},
 	{"list_events", "Lists the meetups that are to come in the tribes that you may read, the earliest first.", dialogParameter + `}`, (*toolRunner).events},
 	{"find_people", "Lists who has lately written in the conversations that you may read, by first name, with how much and when last.",
@@ -229,7 +230,8 @@ func (r *toolRunner) read(w grantedRange, seqs []uint64) (*pb.ReadPassagesRespon
 // quote converts passages to result items, newest first. The number of omitted messages is recorded only
 // in the receipt, because it could reveal to the model who used a search term.
 func (r *toolRunner) quote(w grantedRange, read *pb.ReadPassagesResponse) (lines []resultItem) {
-	r.Receipt.LeftOut, r.cut = r.Receipt.LeftOut+read.LeftOut, r.cut || read.Partial
+	r.Receipt.LeftOut += read.LeftOut
+	r.cut = r.cut || read.Partial
 	for _, p := range slices.Backward(read.Passages) {
 		lines = append(lines, resultItem{Quote: assistants.QuoteOf(w.conversation, read.Name, p), order: -p.At})
 	}
@@ -245,7 +247,14 @@ func (r *toolRunner) messages(args arguments) ([]resultItem, error) {
 		if len(words) == 0 || w.seqs != nil {
 			read, err = r.read(w, nil)
 		} else if found, err = r.search(w, args.Words); err == nil {
-			read, err = r.Read(&pb.ReadPassagesRequest{ConversationId: w.conversation, Since: w.since, Before: w.before, Comments: true, Bytes: maxSearchedBytes, Max: maxRead})
+			read, err = r.Read(&pb.ReadPassagesRequest{
+				ConversationId: w.conversation,
+				Since:          w.since,
+				Before:         w.before,
+				Comments:       true,
+				Bytes:          maxSearchedBytes,
+				Max:            maxRead,
+			})
 		}
 		if err != nil {
 			return nil, err
@@ -259,9 +268,15 @@ func (r *toolRunner) messages(args arguments) ([]resultItem, error) {
 // search returns the messages in w that match words. It takes only seqs from the search results, and
 // fetches the text through read.
 func (r *toolRunner) search(w grantedRange, words string) ([]resultItem, error) {
-	sought := &pb.SearchFilter{Words: words, Since: w.since, Before: w.before, WithoutComments: true} // A matching comment would return its post, which may not match.
+	// A matching comment would return its post, which may not match.
+	sought := &pb.SearchFilter{Words: words, Since: w.since, Before: w.before, WithoutComments: true}
 	return r.readPages(w, func(cursor string) (seqs []uint64, next string, _ error) {
-		page, err := assistants.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Filter: sought, Limit: pageFound, Cursor: cursor})
+		page, err := assistants.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{
+			ConversationId: w.conversation,
+			Filter:         sought,
+			Limit:          pageFound,
+			Cursor:         cursor,
+		})
 		for _, f := range page.GetFound() {
 			seqs = append(seqs, f.Seq)
 		}
@@ -327,7 +342,12 @@ func (r *toolRunner) events(args arguments) ([]resultItem, error) {
 	return r.each(args, func(w grantedRange) (lines []resultItem, _ error) {
 		dates := map[uint64]*pb.MeetupItem{}
 		posts, err := r.readPages(w, func(cursor string) (seqs []uint64, next string, _ error) {
-			page, err := assistants.Call[*pb.ListMeetupsResponse](r.As, &pb.ListMeetupsRequest{ConversationId: w.conversation, Limit: pageFound, Once: true, Cursor: cursor})
+			page, err := assistants.Call[*pb.ListMeetupsResponse](r.As, &pb.ListMeetupsRequest{
+				ConversationId: w.conversation,
+				Limit:          pageFound,
+				Once:           true,
+				Cursor:         cursor,
+			})
 			for _, g := range page.GetMeetups() {
 				dates[g.Seq] = g
 				seqs = append(seqs, g.Seq)
@@ -336,7 +356,11 @@ func (r *toolRunner) events(args arguments) ([]resultItem, error) {
 		})
 		for _, l := range posts {
 			g := dates[l.Where.Seq]
-			l.Dates, l.Starts, l.Ends, l.Going, l.order = nil, assistants.FormatTime(g.StartsAt), assistants.FormatTime(g.EndsAt), g.Going, g.StartsAt
+			l.Dates = nil
+			l.Starts = assistants.FormatTime(g.StartsAt)
+			l.Ends = assistants.FormatTime(g.EndsAt)
+			l.Going = g.Going
+			l.order = g.StartsAt
 			if state := g.Mine.GetState(); state != pb.Attendance_STATE_UNSPECIFIED {
 				l.Answer = strings.ToLower(state.String())
 			}
@@ -361,7 +385,8 @@ func (r *toolRunner) people(args arguments) ([]resultItem, error) {
 				at = len(lines)
 				lines = append(lines, resultItem{Quote: assistants.Quote{Chat: read.Name}, Person: p.From})
 			}
-			lines[at].Messages, lines[at].order = lines[at].Messages+1, min(lines[at].order, -p.At)
+			lines[at].Messages++
+			lines[at].order = min(lines[at].order, -p.At)
 			lines[at].At = assistants.FormatTime(-lines[at].order)
 		}
 		return lines, err

@@ -92,7 +92,10 @@ func (a *answer) begin(ctx context.Context) bool {
 	if ctx.Err() != nil {
 		return false
 	}
-	begun, err := call[*pb.BeginAnswerResponse](ctx, a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.BeginAnswerRequest{ConversationId: a.in.ID, Question: a.question})
+	begun, err := call[*pb.BeginAnswerResponse](ctx, a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.BeginAnswerRequest{
+		ConversationId: a.in.ID,
+		Question:       a.question,
+	})
 	if err != nil || begun.Attempt == 0 {
 		return false
 	}
@@ -309,12 +312,15 @@ func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: entity.Truncate(a.text.String()[a.written:], pieceBytes)}
 		last = a.written+len(req.Text) == a.text.Len()
 		if last && ending != pb.Generated_ENDING_UNSPECIFIED {
-			req.Ending, ctx = ending, a.w.workers.Context() // The AnswerEnded event could cancel ctx before the reply arrives.
+			req.Ending = ending
+			ctx = a.w.workers.Context() // The AnswerEnded event could cancel ctx before the reply arrives.
 		}
 		if err := a.tell(ctx, req); err != nil {
 			return err
 		}
-		a.written, a.offset, a.wroteAt = a.written+len(req.Text), a.offset+conversation.UTF16Units(req.Text), time.Now()
+		a.written += len(req.Text)
+		a.offset += conversation.UTF16Units(req.Text)
+		a.wroteAt = time.Now()
 	}
 	return nil
 }
@@ -337,7 +343,12 @@ func (a *answer) complete() {
 		return
 	}
 	if a.Outcome.Ending == 0 { // Fetch the ending from the conversation. If the answer is still open, it will be retried.
-		said, _ := call[*pb.AnswerEndingResponse](a.w.workers.Context(), a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
+		said, _ := call[*pb.AnswerEndingResponse](
+			a.w.workers.Context(),
+			a.w,
+			entity.Caller{Tenant: a.in.Tenant},
+			&pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question},
+		)
 		a.Outcome.Ending = said.GetEnding()
 		if a.Outcome.Ending == 0 {
 			return

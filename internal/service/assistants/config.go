@@ -93,7 +93,11 @@ func (c Config) Validate(name string) error {
 	check(c.FirstTokenTimeout >= 0 && c.FirstTokenTimeout <= llm.MaxDuration, "first_token_timeout must be from 0 to %v", llm.MaxDuration)
 	check(c.Silence >= 0 && c.Silence <= llm.MaxDuration, "silence must be from 0 to %v", llm.MaxDuration)
 	for _, scope := range c.Withhold {
-		check(pb.Grant_Scope_value[strings.ToUpper(scope)] != 0, "withhold contains %q; valid values are conversation, messages, tags, area and recommendations", scope)
+		check(
+			pb.Grant_Scope_value[strings.ToUpper(scope)] != 0,
+			"withhold contains %q; valid values are conversation, messages, tags, area and recommendations",
+			scope,
+		)
 	}
 	return errors.Join(errs...)
 }

@@ -143,8 +143,10 @@ func (pl *Pipeline) RecordDisclosure(messages []llm.Message) error {
 	for _, m := range messages {
 		parts = append(parts, m.Role, m.Content)
 	}
-	pl.Outcome.Digest, _ = hex.DecodeString(pl.w.deps.Secret.HashedName(pl.asker.Tenant, "prompt", parts...)[1:]) // A hashed name is hex after its first character.
-	pl.Outcome.Fields, pl.Outcome.Sources = slices.Clone(pl.Receipt.Fields), uint32(len(pl.Receipt.Sources))
+	// A hashed name is hex after its first character.
+	pl.Outcome.Digest, _ = hex.DecodeString(pl.w.deps.Secret.HashedName(pl.asker.Tenant, "prompt", parts...)[1:])
+	pl.Outcome.Fields = slices.Clone(pl.Receipt.Fields)
+	pl.Outcome.Sources = uint32(len(pl.Receipt.Sources))
 	return nil
 }
 

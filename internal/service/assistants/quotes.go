@@ -37,7 +37,15 @@ type occurrence struct {
 
 // QuoteOf converts a passage to a Quote, given the ID and name of its conversation.
 func QuoteOf(in uint64, name string, p *pb.Passage) Quote {
-	q := Quote{Chat: name, From: p.From, Asker: p.Own, At: FormatTime(p.At), Text: p.Text, Zone: p.Zone, Where: &pb.AnswerSource{ConversationId: in, Seq: p.Seq}}
+	q := Quote{
+		Chat:  name,
+		From:  p.From,
+		Asker: p.Own,
+		At:    FormatTime(p.At),
+		Text:  p.Text,
+		Zone:  p.Zone,
+		Where: &pb.AnswerSource{ConversationId: in, Seq: p.Seq},
+	}
 	q.IsComment = p.Thread != 0
 	if q.IsComment {
 		q.Where = &pb.AnswerSource{ConversationId: p.Thread, Seq: p.Seq, ParentId: in, Post: p.Post}
@@ -149,14 +157,16 @@ func bytesOf(passages []*pb.Passage) (bytes uint32) {
 
 func leaveOut(read *pb.ReadPassagesResponse, which func(*pb.Passage) bool) {
 	kept := slices.DeleteFunc(read.Passages, which)
-	read.Passages, read.LeftOut = kept, read.LeftOut+uint32(len(read.Passages)-len(kept))
+	read.LeftOut += uint32(len(read.Passages) - len(kept))
+	read.Passages = kept
 }
 
 // SourceNumber sets q.Source to the message's number in the receipt, or to the next unused number if it
 // has not been cited yet. It also sets q.CommentOn.
 func (pl *Pipeline) SourceNumber(q *Quote) {
 	if q.Where != nil {
-		q.Source, q.CommentOn = cmp.Or(pl.sourceOf(q.Where.ConversationId, q.Where.Seq), len(pl.Receipt.Sources)+1), pl.sourceOf(q.Where.ParentId, q.Where.Post)
+		q.Source = cmp.Or(pl.sourceOf(q.Where.ConversationId, q.Where.Seq), len(pl.Receipt.Sources)+1)
+		q.CommentOn = pl.sourceOf(q.Where.ParentId, q.Where.Post)
 	}
 }
 

@@ -208,7 +208,12 @@ func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 			return // The event is redelivered after a restart.
 		}
 		defer done(nil)
-		waiting, err := call[*pb.WaitingAnswersResponse](w.workers.Context(), w, entity.Caller{Tenant: e.Ref.Tenant}, &pb.WaitingAnswersRequest{ConversationId: e.Ref.ID})
+		waiting, err := call[*pb.WaitingAnswersResponse](
+			w.workers.Context(),
+			w,
+			entity.Caller{Tenant: e.Ref.Tenant},
+			&pb.WaitingAnswersRequest{ConversationId: e.Ref.ID},
+		)
 		if err == nil { // On error, the conversation's timer requests the answer again.
 			w.reconcile(e, waiting.Questions)
 		}

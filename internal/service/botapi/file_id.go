@@ -44,7 +44,8 @@ func (r *request) parseFileID(text string) (fileID, error) {
 	rest := raw[fileMACBytes+1:]
 	for _, field := range []*uint64{&id.conversation, &id.seq, &id.user} {
 		value, n := binary.Uvarint(rest)
-		*field, rest = value, rest[n:]
+		*field = value
+		rest = rest[n:]
 	}
 	id.ref = string(rest)
 	return id, nil

@@ -114,7 +114,8 @@ func methodsByName() map[string]*method {
 		byName[strings.ToLower(m.name)] = m
 	}
 	// Telegram still accepts these old names.
-	byName["kickchatmember"], byName["getchatmemberscount"] = byName["banchatmember"], byName["getchatmembercount"]
+	byName["kickchatmember"] = byName["banchatmember"]
+	byName["getchatmemberscount"] = byName["getchatmembercount"]
 	return byName
 }
 

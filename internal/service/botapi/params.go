@@ -116,8 +116,11 @@ func (f *form) decodeFile(to *inputFile, name string, value any) error {
 		part, attached := strings.CutPrefix(value, "attach://")
 		if !attached {
 			to.ref = value
-		} else if to.upload = f.uploads[part]; to.upload == nil {
-			return badRequest("the file for %s is not attached to the request", name)
+		} else {
+			to.upload = f.uploads[part]
+			if to.upload == nil {
+				return badRequest("the file for %s is not attached to the request", name)
+			}
 		}
 	default:
 		return badRequest("field %q must be of type String", name)

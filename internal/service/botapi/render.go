@@ -108,7 +108,8 @@ func (v *view) renderMessage(conversation uint64, m *pb.BotMessage, item uint32)
 	}
 	v.setSender(out, m.Author)
 	if m.Replied != nil {
-		out.ReplyToMessage, out.Quote = v.renderMessage(conversation, m.Replied, 0), renderQuote(m)
+		out.ReplyToMessage = v.renderMessage(conversation, m.Replied, 0)
+		out.Quote = renderQuote(m)
 	}
 	v.renderContent(out, conversation, m, item)
 	return out
@@ -121,7 +122,10 @@ var anonymousSender = &User{ID: 1087968824, IsBot: true, FirstName: "Group"}
 func (v *view) setSender(out *Message, author uint64) {
 	if out.Chat.Type == "channel" {
 		out.SenderChat = out.Chat
-	} else if out.From = v.user(author); out.From == nil {
+		return
+	}
+	out.From = v.user(author)
+	if out.From == nil {
 		out.From = anonymousSender
 		out.SenderChat = out.Chat
 	}
@@ -142,11 +146,13 @@ func (v *view) renderContent(out *Message, conversation uint64, m *pb.BotMessage
 			out.Poll = v.r.renderPoll(conversation, m)
 			return
 		}
-		out.Text, out.Entities = content.Text.GetText(), v.entities(content.Text.GetText(), content.Text.GetEntities())
+		out.Text = content.Text.GetText()
+		out.Entities = v.entities(content.Text.GetText(), content.Text.GetEntities())
 	case *pb.Content_Invoice:
 		out.Invoice = renderInvoice(content.Invoice)
 	case *pb.Content_Link:
-		out.Text, out.Entities = content.Link.GetUrl(), v.entities(content.Link.GetUrl(), nil)
+		out.Text = content.Link.GetUrl()
+		out.Entities = v.entities(content.Link.GetUrl(), nil)
 	}
 }
 

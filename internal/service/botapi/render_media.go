@@ -28,7 +28,8 @@ func (v *view) renderMedia(out *Message, conversationID uint64, m *pb.BotMessage
 		out.MediaGroupID = v.r.globalID(conversationID, m.Seq)
 	}
 	if caption := m.Sent.Content.Caption(); item == 0 && caption != nil {
-		out.Caption, out.CaptionEntities = caption.Text, v.entities(caption.Text, caption.Entities)
+		out.Caption = caption.Text
+		out.CaptionEntities = v.entities(caption.Text, caption.Entities)
 	}
 	if file := mediaOf(items[item]); conversation.IsFile(file.GetRef()) || conversation.IsBuiltinSticker(file.GetRef()) {
 		v.r.renderFile(out, fileID{ref: file.Ref, conversation: conversationID, seq: m.Seq}, items[item])
@@ -57,7 +58,8 @@ func (r *request) renderFile(out *Message, id fileID, c *pb.Content) {
 	case *pb.Content_Voice:
 		out.Voice = &Audio{Document: document, Duration: wholeSeconds(t.Voice.DurationMs)}
 	case *pb.Content_File:
-		document.FileName, document.MimeType = t.File.Name, documentType(t.File)
+		document.FileName = t.File.Name
+		document.MimeType = documentType(t.File)
 		// Unlike bots, users do not choose between music and documents.
 		if tags := t.File.Audio; tags != nil || strings.HasPrefix(file.Mime, "audio/") && out.From != nil && !out.From.IsBot {
 			out.Audio = &Audio{Document: document, Duration: wholeSeconds(tags.GetDurationMs()), Title: tags.GetTitle(), Performer: tags.GetPerformer()}
@@ -65,7 +67,14 @@ func (r *request) renderFile(out *Message, id fileID, c *pb.Content) {
 			out.Document = &document
 		}
 	case *pb.Content_Sticker:
-		out.Sticker = &Sticker{FileInfo: document.FileInfo, Type: "regular", Width: stickerSide, Height: stickerSide, Emoji: t.Sticker.Emoji, SetName: t.Sticker.Pack}
+		out.Sticker = &Sticker{
+			FileInfo: document.FileInfo,
+			Type:     "regular",
+			Width:    stickerSide,
+			Height:   stickerSide,
+			Emoji:    t.Sticker.Emoji,
+			SetName:  t.Sticker.Pack,
+		}
 	}
 	if out.Animation != nil { // Telegram sets both fields.
 		out.Document = &document

@@ -64,7 +64,13 @@ type ShippingAddress struct {
 }
 
 func renderInvoice(in *pb.Invoice) *Invoice {
-	return &Invoice{Title: in.Title, Description: in.Description, StartParameter: in.StartParameter, Currency: in.Currency, TotalAmount: payments.Sum(in.Prices)}
+	return &Invoice{
+		Title:          in.Title,
+		Description:    in.Description,
+		StartParameter: in.StartParameter,
+		Currency:       in.Currency,
+		TotalAmount:    payments.Sum(in.Prices),
+	}
 }
 
 // renderOrderUpdate skips a query that can no longer be answered. It renders a payment from the order alone,
@@ -79,7 +85,14 @@ func renderOrderUpdate(v *view, u *pb.BotUpdate) (*Update, error) {
 	}
 	switch p := renderPurchase(order); {
 	case u.Kind == pb.BotUpdate_SHIPPING_QUERY && order.State == pb.Order_AWAITING_SHIPPING:
-		return &Update{ShippingQuery: &ShippingQuery{ID: u.QueryId, From: buyer, InvoicePayload: p.InvoicePayload, ShippingAddress: p.OrderInfo.ShippingAddress}}, nil
+		return &Update{
+			ShippingQuery: &ShippingQuery{
+				ID:              u.QueryId,
+				From:            buyer,
+				InvoicePayload:  p.InvoicePayload,
+				ShippingAddress: p.OrderInfo.ShippingAddress,
+			},
+		}, nil
 	case u.Kind == pb.BotUpdate_PRE_CHECKOUT_QUERY && order.State == pb.Order_AWAITING_APPROVAL:
 		return &Update{PreCheckoutQuery: &PreCheckoutQuery{ID: u.QueryId, From: buyer, Purchase: p}}, nil
 	case u.Kind == pb.BotUpdate_SUCCESSFUL_PAYMENT:

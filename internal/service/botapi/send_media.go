@@ -154,7 +154,9 @@ func (o *outgoing) sendGroup(items []attachment) (sent []*Message, err error) {
 		}
 		sent = append(sent, m)
 		m.MediaGroupID = o.r.globalID(o.chat.conversation, uint64(sent[0].MessageID))
-		o.reply, o.silent = nil, true // The group quotes a message and plays a sound only once.
+		// The group quotes a message and plays a sound only once.
+		o.reply = nil
+		o.silent = true
 	}
 	return sent, nil
 }

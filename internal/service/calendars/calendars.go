@@ -38,7 +38,8 @@ type Service struct {
 
 // Mount adds the feeds' route to h.
 func (s *Service) Mount(h *httpapi.Server) error {
-	s.now, s.buckets = h.Now, ratelimit.NewBuckets[calendarClient]()
+	s.now = h.Now
+	s.buckets = ratelimit.NewBuckets[calendarClient]()
 	return h.Mount(httpapi.Route{Path: conversation.CalendarPath + "{address}", Name: "calendar", Serve: s.serve})
 }
 

@@ -30,7 +30,10 @@ func TestCalendars_ShareSeparateRateLimit(t *testing.T) {
 			t.Errorf("calendar %d: status = %d, want %d", tribe, got, want)
 		}
 	}
-	resp := s.Do(t, http.MethodPost, "/v1/Messages.Send", `{"conversation_id":5,"request_id":"a"}`, "Authorization", "Bearer ann", "Content-Type", "application/json")
+	resp := s.Do(
+		t, http.MethodPost, "/v1/Messages.Send", `{"conversation_id":5,"request_id":"a"}`,
+		"Authorization", "Bearer ann", "Content-Type", "application/json",
+	)
 	if resp.StatusCode != http.StatusOK {
 		t.Errorf("the owner gets %d, want 200", resp.StatusCode)
 	}

@@ -95,7 +95,8 @@ func (s *Service) listen() (err error) {
 	cfg := turnrelay.Config{Listen: cmp.Or(s.config.Listen, s.DefaultListen), MaxMbit: s.config.MaxMbit, Limiter: s.Limiter, Metrics: s.Metrics, Now: time.Now}
 	s.relay, err = turnrelay.Listen(cfg)
 	if errors.Is(err, syscall.EADDRINUSE) && s.config.Listen == "" { // A port that the operator never chose must not stop messaging.
-		s.Log.Warn("the call relay's default port is in use, so it uses a random one; set calls.listen to a port that your firewall allows", "default", cfg.Listen)
+		s.Log.Warn("the call relay's default port is in use, so it uses a random one; set calls.listen to a port that your firewall allows",
+			"default", cfg.Listen)
 		host, _ := splitAddress(cfg.Listen)
 		cfg.Listen = net.JoinHostPort(host, "0")
 		s.relay, err = turnrelay.Listen(cfg)

@@ -149,7 +149,12 @@ const maxListedTenants = 100
 func (c *Console) tenantNotices(all []*tenancy.Tenant) (notices []monitor.Notice) {
 	for _, of := range all {
 		if s, _ := c.Webhooks.Status(of.Number); s.Failures > 0 {
-			notices = append(notices, monitor.Notice{What: "The webhook for " + of.Name + " is failing", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: of.Name})
+			notices = append(notices, monitor.Notice{
+				What:   "The webhook for " + of.Name + " is failing",
+				Why:    s.Host + ": " + s.Error + ".",
+				Page:   "webhooks",
+				Tenant: of.Name,
+			})
 		}
 		t := tenant{Console: c, name: of.Name, number: of.Number, policy: of.Policy}
 		notices = append(notices, t.caseNotices()...)

@@ -35,7 +35,10 @@ func conversationInfoOf(v *entity.View) *conversationInfo {
 		return nil
 	}
 	head := v.Head()
-	return &conversationInfo{v.Self().ID, strings.ToLower(info.Type.String()), info.Name, info.Members, head.Ordinal, timeFromMillis(info.CreatedAt), timeFromMillis(head.At), nil}
+	return &conversationInfo{
+		v.Self().ID, strings.ToLower(info.Type.String()), info.Name, info.Members, head.Ordinal,
+		timeFromMillis(info.CreatedAt), timeFromMillis(head.At), nil,
+	}
 }
 
 func (c *Console) conversations(operator string, req listRequest) (page[*conversationInfo], error) {

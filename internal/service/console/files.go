@@ -142,7 +142,9 @@ func (c *Console) fileUsage(operator string, req FileUsageRequest) (u FileUsage,
 			u.EvidenceBytes += f.Bytes
 		}
 	}))
-	u.Tenant, u.Accounts, u.Encrypted = t.name, accounts.sorted(), largest.sorted()
+	u.Tenant = t.name
+	u.Accounts = accounts.sorted()
+	u.Encrypted = largest.sorted()
 	return u, err
 }
 
@@ -236,7 +238,8 @@ func (r RemoveFilesRequest) describe() (string, error) {
 			return fmt.Sprintf("%d bytes of the %s encrypted files", r.Bytes, r.Encrypted), nil
 		}
 	}
-	return "", entity.ErrFieldInvalid.With("request", `must have exactly one of user, all, encrypted_id, or encrypted ("oldest" or "largest") with bytes; evidence requires user or all`)
+	return "", entity.ErrFieldInvalid.With("request",
+		`must have exactly one of user, all, encrypted_id, or encrypted ("oldest" or "largest") with bytes; evidence requires user or all`)
 }
 
 // purgeAccounts removes the files of the selected accounts.

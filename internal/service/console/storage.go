@@ -59,7 +59,8 @@ func (c *Console) storage(operator string, req tenantRequest) (all tables, err e
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.Done && time.Since(n.at) > time.Duration(n.pieces)*statsTTL {
-		n.TableStats, n.pieces = entity.TableStats{}, 0
+		n.TableStats = entity.TableStats{}
+		n.pieces = 0
 	}
 	if !n.Done {
 		rows := c.Host.ClusterView()

@@ -233,7 +233,8 @@ func updateChat(r *request, c chat) (any, error) {
 		err = c.update(s)
 	}
 	if err == nil && s.NewOwner != "" {
-		updated["newowner"], err = true, transferChat(c, userID(s.NewOwner))
+		updated["newowner"] = true
+		err = transferChat(c, userID(s.NewOwner))
 	}
 	return &response{Data: updated}, err
 }

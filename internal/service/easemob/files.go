@@ -65,7 +65,11 @@ func uploadFile(r *request) (any, error) {
 		return nil, err
 	}
 	put := func(original bool) (string, error) {
-		ref, _, err := r.Files.Put(r.adminCaller(), &pb.BeginFileRequest{Name: name, Bytes: uint64(size), Original: original}, io.NewSectionReader(temp, 0, size))
+		ref, _, err := r.Files.Put(
+			r.adminCaller(),
+			&pb.BeginFileRequest{Name: name, Bytes: uint64(size), Original: original},
+			io.NewSectionReader(temp, 0, size),
+		)
 		return ref, err
 	}
 	ref, err := put(false)

@@ -93,7 +93,9 @@ func sendLegacy(r *request) (any, error) {
 	if r.decode(&p) != nil {
 		return nil, errInvalidMessageBody
 	}
-	p.To, p.Type, p.Body = p.Target, p.Msg.String("type"), p.Msg
+	p.To = p.Target
+	p.Type = p.Msg.String("type")
+	p.Body = p.Msg
 	ids, err := r.sendMessage(p.TargetType, &p.sendParams)
 	if r.query("useMsgId") != "true" {
 		for to := range ids {

@@ -99,7 +99,8 @@ func (r *request) baseURL() string {
 // uuid returns a stable version 8 UUID for a user, or for the app if user is empty.
 func (r *request) uuid(user string) string {
 	b := sha256.Sum256([]byte(r.tenant.ClientID + "/" + user))
-	b[6], b[8] = b[6]&0x0f|0x80, b[8]&0x3f|0x80
+	b[6] = b[6]&0x0f | 0x80
+	b[8] = b[8]&0x3f | 0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
 }
 

@@ -53,7 +53,8 @@ func (s *Service) withRequest(next httpapi.HandlerFunc) httpapi.HandlerFunc {
 		if r.authError != nil && !r.route.public {
 			return problemOf(r.authError)
 		}
-		x.StreamsBody, x.Essential = r.route.streams, r.route.isEssential()
+		x.StreamsBody = r.route.streams
+		x.Essential = r.route.isEssential()
 		x.Ctx.SetUserValue(requestKey{}, r)
 		return next(x)
 	}
@@ -78,7 +79,10 @@ func notImplemented(*request) (any, error) { return nil, errNotImplemented }
 
 // isEssential reports whether the route deletes or exports data, or issues the token that those need.
 func (r route) isEssential() bool {
-	return r.pattern == "POST token" || strings.HasPrefix(r.pattern, "DELETE ") || strings.HasPrefix(r.pattern, "GET chatmessages/") || strings.HasSuffix(r.pattern, "recall")
+	return r.pattern == "POST token" ||
+		strings.HasPrefix(r.pattern, "DELETE ") ||
+		strings.HasPrefix(r.pattern, "GET chatmessages/") ||
+		strings.HasSuffix(r.pattern, "recall")
 }
 
 func (r route) matches(method string, segments []string) bool {

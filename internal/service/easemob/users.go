@@ -86,7 +86,10 @@ func usersResponse(users ...*userEntity) *response {
 }
 
 func listUsers(r *request) (any, error) {
-	page, err := asTenant[*pb.ListUsersResponse](r, &pb.ListUsersRequest{Cursor: r.query("cursor"), Limit: uint32(r.queryInt("limit", defaultUserPage, maxUserBatch))})
+	page, err := asTenant[*pb.ListUsersResponse](r, &pb.ListUsersRequest{
+		Cursor: r.query("cursor"),
+		Limit:  uint32(r.queryInt("limit", defaultUserPage, maxUserBatch)),
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -171,7 +171,8 @@ func (p *partitioner) open(dir string) error {
 		if err != nil {
 			return err
 		}
-		p.files, p.writers = append(p.files, f), append(p.writers, bufio.NewWriter(f))
+		p.files = append(p.files, f)
+		p.writers = append(p.writers, bufio.NewWriter(f))
 		if err := os.Remove(f.Name()); err != nil { // Unlink now, so that a crash leaves no files behind.
 			return err
 		}

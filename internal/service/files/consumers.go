@@ -129,5 +129,10 @@ func (s *Service) deleteUpload(name string) error {
 		return err
 	}
 	defer release()
-	return errors.Join(remove(s.uploadPath(name)+cleanSuffix), remove(s.uploadPath(name)+confirmedSuffix), remove(s.uploadPath(name)), keyfile.SyncFolder(s.Dir))
+	return errors.Join(
+		remove(s.uploadPath(name)+cleanSuffix),
+		remove(s.uploadPath(name)+confirmedSuffix),
+		remove(s.uploadPath(name)),
+		keyfile.SyncFolder(s.Dir),
+	)
 }

@@ -74,12 +74,20 @@ func (f *File) load() error {
 	}
 	facts := found.Metadata
 	size := f.size
-	f.Kind, f.Mime, f.Name, f.Bytes, f.object = facts.Kind, facts.Mime, found.Name, int64(facts.Bytes), f.objectOf(found)
+	f.Kind = facts.Kind
+	f.Mime = facts.Mime
+	f.Name = found.Name
+	f.Bytes = int64(facts.Bytes)
+	f.object = f.objectOf(found)
 	switch {
 	case size == Small && facts.SmallBytes > 0:
-		f.Mime, f.Bytes, f.offset = facts.ThumbnailMime, int64(facts.SmallBytes), int64(facts.Bytes+facts.MediumBytes)
+		f.Mime = facts.ThumbnailMime
+		f.Bytes = int64(facts.SmallBytes)
+		f.offset = int64(facts.Bytes + facts.MediumBytes)
 	case size != Original && facts.MediumBytes > 0:
-		f.Mime, f.Bytes, f.offset = facts.ThumbnailMime, int64(facts.MediumBytes), int64(facts.Bytes)
+		f.Mime = facts.ThumbnailMime
+		f.Bytes = int64(facts.MediumBytes)
+		f.offset = int64(facts.Bytes)
 		size = Medium
 	default:
 		size = Original
@@ -184,7 +192,8 @@ func (r *Download) Read(b []byte) (int, error) {
 	if f := r.file; errors.Is(err, objects.ErrCorrupt) {
 		return 0, f.service.recordLoss(f.name(), loss{corrupt: true, offset: f.offset})
 	}
-	r.read, r.checksum = r.read+int64(n), crc32.Update(r.checksum, castagnoli, b[:n])
+	r.read += int64(n)
+	r.checksum = crc32.Update(r.checksum, castagnoli, b[:n])
 	if f := r.file; n > 0 && r.read == f.Bytes && len(f.checksum) > 0 {
 		changed := loss{corrupt: true, offset: f.offset}
 		if r.checksum != f.checksum[0] {

@@ -102,12 +102,23 @@ func (e *encryptedFile) read() (*pb.UploadResponse, error) {
 }
 
 func (e *encryptedFile) progress(received uint64, key objects.Key, hash []byte) error {
-	_, err := call[*pb.FileProgressResponse](e.service, e.server, &pb.EncryptedFileProgressRequest{Shard: e.shard, Id: e.id, Received: received, Key: key, Hash: hash})
+	_, err := call[*pb.FileProgressResponse](e.service, e.server, &pb.EncryptedFileProgressRequest{
+		Shard:    e.shard,
+		Id:       e.id,
+		Received: received,
+		Key:      key,
+		Hash:     hash,
+	})
 	return err
 }
 
 func (e *encryptedFile) finish(facts *pb.FileMetadata, hash []byte) error {
-	_, err := call[*pb.FinishFileResponse](e.service, e.server, &pb.FinishEncryptedFileRequest{Shard: e.shard, Id: e.id, Checksums: facts.Checksums, Hash: hash})
+	_, err := call[*pb.FinishFileResponse](e.service, e.server, &pb.FinishEncryptedFileRequest{
+		Shard:     e.shard,
+		Id:        e.id,
+		Checksums: facts.Checksums,
+		Hash:      hash,
+	})
 	return err
 }
 

@@ -78,7 +78,14 @@ func (f *File) Send(x *httpapi.Exchange) *httpapi.Problem {
 		if err != nil {
 			return fileProblem(err)
 		}
-		x.Ctx.SetBodyStream(&downloadBody{Download: body, conn: x.Conn(), speedCheck: speedCheck{transfers: f.service.transfers, maxStall: stallTimeout}}, int(length))
+		x.Ctx.SetBodyStream(
+			&downloadBody{
+				Download:   body,
+				conn:       x.Conn(),
+				speedCheck: speedCheck{transfers: f.service.transfers, maxStall: stallTimeout},
+			},
+			int(length),
+		)
 	}
 	if x.Ctx.Response.StatusCode() == fasthttp.StatusPartialContent {
 		x.Ctx.Response.Header.SetContentRange(int(from), int(from+length-1), int(f.Bytes))

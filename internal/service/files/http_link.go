@@ -76,7 +76,12 @@ func (s *Service) createLink(info *httpapi.RequestInfo, place *pb.FilePlace) (*p
 	if _, err := s.Find(info.Caller, place, Original); err != nil {
 		return nil, err
 	}
-	return &pb.LinkFileResponse{Path: s.seal(fileLink{Authorization: info.Header(fasthttp.HeaderAuthorization), User: info.Header(httpapi.UserHeader)}, place)}, nil
+	return &pb.LinkFileResponse{
+		Path: s.seal(fileLink{
+			Authorization: info.Header(fasthttp.HeaderAuthorization),
+			User:          info.Header(httpapi.UserHeader),
+		}, place),
+	}, nil
 }
 
 // ScannerLink returns a path from which a virus scanner can download a file that is awaiting its scan.
@@ -86,7 +91,13 @@ func (s *Service) ScannerLink(owner entity.Caller, ref string) string {
 
 func (s *Service) seal(l fileLink, place *pb.FilePlace) string {
 	l.Until = s.now().Add(fileLinkTTL).Unix()
-	l.Place, _ = (&pb.FilePlace{ConversationId: place.ConversationId, Seq: place.Seq, UserId: place.UserId, CaseId: place.CaseId}).MarshalVT() // Marshaling cannot fail.
+	// Marshaling cannot fail.
+	l.Place, _ = (&pb.FilePlace{
+		ConversationId: place.ConversationId,
+		Seq:            place.Seq,
+		UserId:         place.UserId,
+		CaseId:         place.CaseId,
+	}).MarshalVT()
 	text, _ := json.Marshal(l)
 	return filesPath + place.Ref + "?link=" + base64.RawURLEncoding.EncodeToString(s.linkCipher().Seal(nil, nil, text, []byte(place.Ref)))
 }

@@ -75,7 +75,8 @@ func (s *Service) LossWarning() error {
 	s.losses.mu.Lock()
 	defer s.losses.mu.Unlock()
 	if names := slices.Collect(maps.Keys(s.losses.objects)); len(names) > 0 {
-		return fmt.Errorf("file objects are missing or damaged (%d, such as %s); find their names in the log and restore them from a backup", len(names), slices.Min(names))
+		return fmt.Errorf("file objects are missing or damaged (%d, such as %s); find their names in the log and restore them from a backup",
+			len(names), slices.Min(names))
 	}
 	return nil
 }

@@ -47,11 +47,19 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		}, []string{"problem"}),
 	}
 	for _, p := range []problem{
-		overLimit, unsafeName, falseType, tooManyPixels, wrongChecksum, stalled, overloaded, overShare, diskFull, storeDown, objectLost, scannerDown, scanRefused,
+		overLimit, unsafeName, falseType, tooManyPixels, wrongChecksum, stalled, overloaded, overShare, diskFull,
+		storeDown, objectLost, scannerDown, scanRefused,
 	} {
 		m.problems.WithLabelValues(string(p)) // Start at zero, so that alerts see the first increment.
 	}
-	return m, errors.Join(r.Register(m.uploads), r.Register(m.deleted), r.Register(m.received), r.Register(m.sent), r.Register(m.transfers), r.Register(m.problems))
+	return m, errors.Join(
+		r.Register(m.uploads),
+		r.Register(m.deleted),
+		r.Register(m.received),
+		r.Register(m.sent),
+		r.Register(m.transfers),
+		r.Register(m.problems),
+	)
 }
 
 func (m *metrics) count(p problem) { m.problems.WithLabelValues(string(p)).Inc() }

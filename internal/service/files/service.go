@@ -106,7 +106,8 @@ func New(deps Deps) (*Service, error) {
 	s.scanners = tenancy.NewSlot(s.newScanner)
 	s.cleaner.MemoryBytes = deps.MemoryBytes
 	s.losses.objects = map[string]loss{}
-	s.cleaner.Limiter, s.delays = deps.Tenants.Limiter(), ratelimit.NewBuckets[ratelimit.User]()
+	s.cleaner.Limiter = deps.Tenants.Limiter()
+	s.delays = ratelimit.NewBuckets[ratelimit.User]()
 	s.cleaner.Init()
 	s.transfers, s.linkDownloads = newTransferPools(deps.Tenants.Limiter(), deps.MaxTransfers)
 	s.usage = diskUsage{counts: newDiskCounts(), writers: map[string]diskUser{}, today: map[limiter.Party]int64{}, temps: map[*objects.Draft]diskUser{}}
@@ -210,7 +211,8 @@ func (s *Service) DeleteStaleUploads(unfinished func(keep func(name string)) err
 		return err
 	}
 	for _, e := range all {
-		if path := filepath.Join(s.Dir, e.Name()); uploadFile.MatchString(e.Name()) && !kept[strings.TrimSuffix(strings.TrimSuffix(path, cleanSuffix), confirmedSuffix)] {
+		if path := filepath.Join(s.Dir, e.Name()); uploadFile.MatchString(e.Name()) &&
+			!kept[strings.TrimSuffix(strings.TrimSuffix(path, cleanSuffix), confirmedSuffix)] {
 			err = errors.Join(err, remove(path))
 		}
 	}

@@ -30,7 +30,8 @@ func (s *Service) download(x *httpapi.Exchange) *httpapi.Problem {
 	if problem != nil {
 		return problem
 	}
-	who, allowed := x.Caller, x.AccessCheck()
+	who := x.Caller
+	allowed := x.AccessCheck()
 	x.SendAttachment(httpapi.Attachment{Name: fmt.Sprintf("case-%d-%d.zip", caseID, copyID), ContentType: "application/zip", Write: func(to io.Writer) error {
 		for _, part := range reply.(*pb.DownloadDataCopyResponse).Parts {
 			if err := s.Files.SendPart(checkedWriter{to, allowed}, who, part); err != nil {

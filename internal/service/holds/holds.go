@@ -154,7 +154,13 @@ func (s *Service) store(c entity.Ref, cp *pb.DataCopy, archive io.Reader) error 
 
 func (s *Service) storePart(c entity.Ref, cp *pb.DataCopy, index uint32, r io.Reader) (*pb.DataCopyPart, error) {
 	save := func(part *pb.DataCopyPart) error {
-		resp, err := call[*pb.SaveDataCopyPartResponse](s, c, &pb.SaveDataCopyPartRequest{CaseId: c.ID, CopyId: cp.Id, Attempt: cp.Attempt, Index: index, Part: part})
+		resp, err := call[*pb.SaveDataCopyPartResponse](s, c, &pb.SaveDataCopyPartRequest{
+			CaseId:  c.ID,
+			CopyId:  cp.Id,
+			Attempt: cp.Attempt,
+			Index:   index,
+			Part:    part,
+		})
 		if resp.GetCanceled() {
 			return errCanceled
 		}

@@ -42,7 +42,12 @@ func TestParsePage(t *testing.T) {
 		{"og:image:secure_url", "", `<meta property=og:image:secure_url content=/i>`, "||https://site.example/i"},
 		{"twitter:image:src", "", `<meta name=twitter:image:src content=/i>`, "||https://site.example/i"},
 		{"a line break in a URL", "", "<meta property=og:image content='/a\n b.png'>", "||https://site.example/a%20b.png"},
-		{"Open Graph after a title", "", `<title>Site</title><body><meta property=og:title content=T><meta property=og:image content=/i>`, "T||https://site.example/i"},
+		{
+			"Open Graph after a title",
+			"",
+			`<title>Site</title><body><meta property=og:title content=T><meta property=og:image content=/i>`,
+			"T||https://site.example/i",
+		},
 		{"only the image in the body", "", `<meta property=og:title content=T><body><meta property=og:image content=/i>`, "T||https://site.example/i"},
 		{"titles of icons", "", `<body><svg><svg></svg><title>Menu icon</title></svg><svg/><svg><title/></svg><title>T</title>`, "T||"},
 		{"a large style", "", "<style>" + large + "</style><title>T</title>", "T||"},

@@ -29,14 +29,25 @@ func (req *Request) list() ([]byte, *entity.Error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &page{Language: req.Language, Style: StylePath, Title: req.Language.Say("Public tribes"), List: true, Canonical: req.Origin + Prefix + after(req.After)}
+	p := &page{
+		Language:  req.Language,
+		Style:     StylePath,
+		Title:     req.Language.Say("Public tribes"),
+		List:      true,
+		Canonical: req.Origin + Prefix + after(req.After),
+	}
 	if req.Client {
 		p.Join = "/#/t/discover"
 	}
 	for _, t := range found.Found {
 		p.Tribes = append(p.Tribes, &tribe{
-			Name: t.Name, Initial: initial(t.Name), Path: tribePath(t.ConversationId), Members: int(t.Members), Hue: hue(strconv.FormatUint(t.ConversationId, 10)),
-			Description: []span{{Text: summary(t.Description)}}, Tags: t.Tags,
+			Name:        t.Name,
+			Initial:     initial(t.Name),
+			Path:        tribePath(t.ConversationId),
+			Members:     int(t.Members),
+			Hue:         hue(strconv.FormatUint(t.ConversationId, 10)),
+			Description: []span{{Text: summary(t.Description)}},
+			Tags:        t.Tags,
 		})
 	}
 	if found.Cursor != "" {

@@ -48,7 +48,10 @@ func (req *Request) meetup(p *post, seq uint64) *entity.Error {
 		return err
 	}
 	g := found.Meetup
-	p.Date, p.Title, p.words, p.Text = req.date(g), g.Title, g.Description, spans(&pb.Text{Text: g.Description})
+	p.Date = req.date(g)
+	p.Title = g.Title
+	p.words = g.Description
+	p.Text = spans(&pb.Text{Text: g.Description})
 	return nil
 }
 

@@ -45,7 +45,8 @@ func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 	name := req.name(item.By)
 	p.Author = cmp.Or(name, req.Language.Say("A member"))
 	p.Named = name != ""
-	p.Initial, p.Hue = initial(p.Author), hue(p.Author)
+	p.Initial = initial(p.Author)
+	p.Hue = hue(p.Author)
 	text := cmp.Or(conversation.TextOf(content), &pb.Text{})
 	marked := func(as string) bool {
 		return slices.ContainsFunc(text.Entities, func(e *pb.TextEntity) bool { return e.Type == as })
@@ -61,7 +62,8 @@ func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 		p.Images = req.appendImage(p.Images, item.Seq, one, "")
 	}
 	if to := webAddress(cmp.Or(content.GetPost().GetLink(), content.GetLink()).GetUrl()); to != nil {
-		p.Link, p.Host = to.String(), to.Hostname()
+		p.Link = to.String()
+		p.Host = to.Hostname()
 	}
 	return p, nil
 }
@@ -103,7 +105,14 @@ func (req *Request) appendImage(all []postImage, seq uint64, item *pb.Album_Item
 		return all
 	}
 	path := req.file(seq, image)
-	return append(all, postImage{Small: path + "?size=small", Large: path, Caption: caption, Width: image.Width, Height: image.Height, Video: item.GetVideo() != nil})
+	return append(all, postImage{
+		Small:   path + "?size=small",
+		Large:   path,
+		Caption: caption,
+		Width:   image.Width,
+		Height:  image.Height,
+		Video:   item.GetVideo() != nil,
+	})
 }
 
 func (req *Request) album(p *post, seq uint64) *entity.Error {
@@ -111,7 +120,9 @@ func (req *Request) album(p *post, seq uint64) *entity.Error {
 	if err != nil {
 		return err
 	}
-	p.Album, p.Title, p.words = true, found.Album.Title, ""
+	p.Album = true
+	p.Title = found.Album.Title
+	p.words = ""
 	for _, one := range found.Album.Preview {
 		p.Images = req.appendImage(p.Images, seq, one.Item, one.Caption)
 	}

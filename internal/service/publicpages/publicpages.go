@@ -92,7 +92,10 @@ func (req *Request) Page() ([]byte, *entity.Error) {
 		return nil, err
 	}
 	p := &page{Language: req.Language, Style: StylePath, Tribe: req.tribe(t), Single: req.Seq != 0, Further: req.After != ""}
-	p.Title, p.Summary, p.Image, p.Canonical = t.Name, summary(t.Description), p.Tribe.Cover, req.Origin+req.path(req.Seq)+after(req.After)
+	p.Title = t.Name
+	p.Summary = summary(t.Description)
+	p.Image = p.Tribe.Cover
+	p.Canonical = req.Origin + req.path(req.Seq) + after(req.After)
 	if req.Client {
 		p.Join = "/#" + req.path(req.Seq)
 	}
@@ -181,7 +184,8 @@ func (req *Request) onePost(p *page) *entity.Error {
 		}
 	}
 	p.Posts = []*post{one}
-	p.Title, p.Summary = cmp.Or(one.Title, one.Author)+" · "+p.Title, cmp.Or(summary(one.words), p.Summary)
+	p.Title = cmp.Or(one.Title, one.Author) + " · " + p.Title
+	p.Summary = cmp.Or(summary(one.words), p.Summary)
 	if one.Date != nil {
 		p.Summary = summary(one.Date.When + ". " + one.words)
 	}

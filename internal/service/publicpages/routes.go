@@ -75,7 +75,8 @@ type Service struct {
 
 // Mount adds the routes of the public pages to h.
 func (s *Service) Mount(h *httpapi.Server) error {
-	s.now, s.visitors = h.Now, ratelimit.NewBuckets[visitorKey]()
+	s.now = h.Now
+	s.visitors = ratelimit.NewBuckets[visitorKey]()
 	return h.Mount(
 		httpapi.Route{Path: Prefix + "{page...}", Name: "public_pages", Serve: s.serve},
 		httpapi.Route{Path: SitemapPath, Name: "public_pages", Serve: s.serve},
@@ -190,7 +191,8 @@ func (s *Service) servePublic(x *httpapi.Exchange, sites []Site, place *pb.FileP
 
 func (s *Service) servePublicPage(x *httpapi.Exchange, pageReq *Request) *httpapi.Problem {
 	var failed *httpapi.Problem
-	pageReq.After, pageReq.Language = string(x.Ctx.QueryArgs().Peek("after")), languageOf(x)
+	pageReq.After = string(x.Ctx.QueryArgs().Peek("after"))
+	pageReq.Language = languageOf(x)
 	pageReq.Query = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
 		reply, failed = x.Call(req)
 		if failed == nil {

@@ -96,7 +96,9 @@ func (all *badgeCache) grow(dialogs int) {
 	defer all.mu.Unlock()
 	all.weight += dialogs
 	if all.weight > maxCachedDialogs {
-		all.recent, all.older, all.weight = nil, all.recent, 0
+		all.older = all.recent
+		all.recent = nil
+		all.weight = 0
 	}
 }
 

@@ -54,7 +54,13 @@ func TestBadge_MatchesApp(t *testing.T) {
 		case 2:
 			req = &pb.DeleteRequest{ConversationId: id, Seqs: []uint64{last[id]}}
 		case 3: // A mute ends without a write.
-			req = &pb.SetMutedRequest{ConversationId: id, Until: fx.host.Now().Add(map[bool]time.Duration{true: time.Hour, false: 5 * time.Millisecond}[on]).UnixMilli()}
+			req = &pb.SetMutedRequest{
+				ConversationId: id,
+				Until: fx.host.Now().Add(map[bool]time.Duration{
+					true:  time.Hour,
+					false: 5 * time.Millisecond,
+				}[on]).UnixMilli(),
+			}
 		case 4:
 			req = &pb.SetArchivedRequest{ConversationId: id, Archived: on}
 		case 5:
@@ -75,7 +81,10 @@ func TestBadge_MatchesApp(t *testing.T) {
 			<-invoke.Start(fx.host, fx.reg, caller, req) // A refusal changes nothing.
 		}
 		fx.until("all tells have arrived", fx.host.Settled)
-		least, got, most := fx.listed("bob"), fx.badge("bob"), fx.listed("bob") // A mute may end in between.
+		// A mute may end in between.
+		least := fx.listed("bob")
+		got := fx.badge("bob")
+		most := fx.listed("bob")
 		seen[got] = true
 		if got < least || got > most {
 			t.Fatalf("after step %d, %T %v, the badge is %d, want %d", step, req, req, got, most)

@@ -56,7 +56,10 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 			Name: "kith_push_summaries_total", Help: "Conversations whose unread messages were counted for a badge.",
 		}),
 	}
-	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread), r.Register(m.summaries), r.Register(m.givenUp))
+	return m, errors.Join(
+		r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread),
+		r.Register(m.summaries), r.Register(m.givenUp),
+	)
 }
 
 func (m *metrics) count(t *tenant, p pb.PushAddress_Provider, outcome string) {

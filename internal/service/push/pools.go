@@ -82,7 +82,8 @@ func poolKeyOf(t entity.Tenant, to *pb.PushTarget) poolKey {
 // isKnown reports whether the provider is configured by the operator or run by a major browser vendor.
 // Users cannot control the latency of such providers.
 func (k poolKey) isKnown() bool {
-	return k.provider != pb.PushAddress_WEB_PUSH || slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com", edgeDomain}, k.service)
+	return k.provider != pb.PushAddress_WEB_PUSH ||
+		slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com", edgeDomain}, k.service)
 }
 
 // semaphore is a counting semaphore with one element for each acquired slot.

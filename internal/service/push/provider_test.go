@@ -152,7 +152,9 @@ func newAPNsFixture(t *testing.T) (*fixture, *fakeProvider, *ecdsa.PrivateKey) {
 	s := newFakeProvider(t, true)
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
-	fx := newFixture(t, Config{APNs: APNs{KeyFile: inFile(t, inPEM(t, key)), KeyID: "ABC123DEFG", TeamID: "DEF123GHIJ", Topic: "example.acme"}}, func(w *Worker) {
+	fx := newFixture(t, Config{
+		APNs: APNs{KeyFile: inFile(t, inPEM(t, key)), KeyID: "ABC123DEFG", TeamID: "DEF123GHIJ", Topic: "example.acme"},
+	}, func(w *Worker) {
 		s.trusted(w)
 		w.tenant(1).providers[pb.PushAddress_APNS].(*apns).url = s.URL
 	})

@@ -47,6 +47,8 @@ func (w *webhook) send(ctx context.Context, p *payload) sendResult {
 // notifications.
 func deliveryID(p *payload) string {
 	const idBytes = 16
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s %d %d", p.target.device, p.CollapseKey, p.Notification.Type, cmp.Or(p.Notification.CallId, p.Notification.Seq), p.Notice.PendingSince))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s %d %d",
+		p.target.device, p.CollapseKey, p.Notification.Type,
+		cmp.Or(p.Notification.CallId, p.Notification.Seq), p.Notice.PendingSince))
 	return fmt.Sprintf("push_%x", sum[:idBytes])
 }

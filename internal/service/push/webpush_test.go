@@ -181,7 +181,8 @@ func TestWebPush_NoHTTP2ForUnknownServices(t *testing.T) {
 	s := newFakeProvider(t, true)
 	fx := newFixture(t, Config{}, func(w *Worker) {
 		s.trusted(w)
-		w.net.public.DialContext, w.net.public.TLSClientConfig.RootCAs = w.net.any.DialContext, w.net.any.TLSClientConfig.RootCAs
+		w.net.public.DialContext = w.net.any.DialContext
+		w.net.public.TLSClientConfig.RootCAs = w.net.any.TLSClientConfig.RootCAs
 	})
 	fx.register("bob", subscription(s.URL+"/bob"))
 	fx.say(fx.direct("bob"), "hello")
@@ -197,7 +198,8 @@ func TestWebPush_LimitsDialsToUnknownServices(t *testing.T) {
 	fx := newFixture(t, Config{}, func(w *Worker) {
 		s.trusted(w)
 		dial := dialer(w.net.any.DialContext).rateLimited(func() time.Time { return still })
-		w.net.public.DialContext, w.net.public.TLSClientConfig.RootCAs = dial, w.net.any.TLSClientConfig.RootCAs
+		w.net.public.DialContext = dial
+		w.net.public.TLSClientConfig.RootCAs = w.net.any.TLSClientConfig.RootCAs
 		for range dialBurst - 1 {
 			_, _ = dial(context.WithValue(t.Context(), unknownService{}, true), "no network", "") // It only counts.
 		}

@@ -107,7 +107,8 @@ func New(deps Deps) (*Worker, error) {
 	}
 	w.inFlight = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_attempts", Capacity: maxSenders}, maxInFlight)
 	w.senderSlots = deps.Tenants.Limiter().NewPool(limiter.Config{Name: "push_senders", Capacity: maxSenders})
-	w.tenants, w.group = tenancy.NewSlot(w.newTenant), workgroup.New(deps.Log)
+	w.tenants = tenancy.NewSlot(w.newTenant)
+	w.group = workgroup.New(deps.Log)
 	var err error
 	w.metrics, err = newMetrics(deps.Metrics)
 	return w, err

@@ -319,7 +319,12 @@ func TestAbuse_KnownDevicesLeaveCapacity(t *testing.T) {
 	fx := newFixture(t, "code_resend_delay", time.Duration(0))
 	begin := func(device int, known bool) error {
 		who := entity.Caller{Tenant: 1, Device: fmt.Sprint("d", device)}
-		_, err := call[proto.Message](&request{Service: fx.Service, ctx: t.Context()}, who, &pb.BeginAttemptRequest{Name: "ann", Id: uint64(device + 1), Method: pb.Credential_MAIL, Known: known})
+		_, err := call[proto.Message](&request{Service: fx.Service, ctx: t.Context()}, who, &pb.BeginAttemptRequest{
+			Name:   "ann",
+			Id:     uint64(device + 1),
+			Method: pb.Credential_MAIL,
+			Known:  known,
+		})
 		return err
 	}
 	for i := range 500 {

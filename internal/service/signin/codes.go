@@ -243,7 +243,10 @@ func (rq *request) beginCode(code *pendingCode, device string, known bool) (isNe
 		return true, nil
 	}
 	isNew = begun.LongId == t.Proves.Id
-	t.Proves.Id, t.LongCode, code.reply.LongCode, code.message.long = begun.LongId, true, true, true
+	t.Proves.Id = begun.LongId
+	t.LongCode = true
+	code.reply.LongCode = true
+	code.message.long = true
 	if code.message.By == byCall {
 		code.message.By, code.reply.Caller = bySMS, ""
 	}
@@ -301,13 +304,19 @@ func (rq *request) checkCode(t *pb.Ticket, answer string) (*pb.VerifiedProof, er
 			rq.refund(rq.prefixBudget(prefix))
 		}
 	}
-	t.Proves.WrongTries, t.Proves.NewSimCard = tried.WrongTries, t.Notes[noteSIM] == simNotes[true]
+	t.Proves.WrongTries = tried.WrongTries
+	t.Proves.NewSimCard = t.Notes[noteSIM] == simNotes[true]
 	return t.Proves, nil
 }
 
 // beginAttempt records a sign-in attempt for a login name, or fails if the limit is reached.
 func (rq *request) beginAttempt(name string, p *pb.VerifiedProof, device string, known bool) (*pb.BeginAttemptResponse, error) {
-	return call[*pb.BeginAttemptResponse](rq, entity.Caller{Tenant: rq.Number, Device: device}, &pb.BeginAttemptRequest{Name: name, Id: p.Id, Method: p.Credential.Method, Known: known})
+	return call[*pb.BeginAttemptResponse](rq, entity.Caller{Tenant: rq.Number, Device: device}, &pb.BeginAttemptRequest{
+		Name:   name,
+		Id:     p.Id,
+		Method: p.Credential.Method,
+		Known:  known,
+	})
 }
 
 // withdrawAttempt refunds an attempt, and returns the number of attempts still on record.

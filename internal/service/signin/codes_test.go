@@ -108,7 +108,8 @@ func TestCode_RejectsInvalidAddress(t *testing.T) {
 	for _, to := range []string{
 		"", "ann", "+", "07700900123", "+1 202 555 014", annMail + "\r\nBcc: eve@example.org", annMail + ",eve@example.org", "Ann <" + annMail + ">",
 		"eve%evil.example@example.org", "\u212Aim@example.org", "ann@localhost", annMail + ".", annNumber + "\x00",
-		"evil!ann@example.org", "a..b@example.org", "ann@example..org", "ann@eve＠example.org", "ann@example.org／x", "josé@example.org", strings.Repeat("a", 250) + annMail,
+		"evil!ann@example.org", "a..b@example.org", "ann@example..org", "ann@eve＠example.org", "ann@example.org／x",
+		"josé@example.org", strings.Repeat("a", 250) + annMail,
 	} {
 		ann.refused(&pb.SendCodeRequest{To: to}, entity.Invalid)
 	}
@@ -126,7 +127,11 @@ func TestPhoneChange_FreesOldAndPublishesNew(t *testing.T) {
 	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annNumber)})
 	ann.do(add)
 	for number, want := range map[uint64]string{447700900123: "", 447700900456: ann.tokens.UserId} {
-		found, err := call[*pb.FindNumberResponse](&request{Service: fx.Service, ctx: t.Context()}, entity.Caller{Tenant: 1, User: "bob", Number: 1}, &pb.FindNumberRequest{Number: fx.Secret.HashPhone(1, number)})
+		found, err := call[*pb.FindNumberResponse](
+			&request{Service: fx.Service, ctx: t.Context()},
+			entity.Caller{Tenant: 1, User: "bob", Number: 1},
+			&pb.FindNumberRequest{Number: fx.Secret.HashPhone(1, number)},
+		)
 		if err != nil || found.UserId != want {
 			t.Errorf("+%d leads to %v (%v), want %q", number, found, err, want)
 		}
@@ -280,7 +285,12 @@ func TestMail_RemoteServerNeedsTLS(t *testing.T) {
 func TestMail_NegotiatesAuth(t *testing.T) {
 	t.Parallel()
 	for _, offered := range []string{"PLAIN", "LOGIN"} {
-		if got, _, err := new(smtpAuth).Start(&smtp.ServerInfo{Name: "mail.example", TLS: true, Auth: []string{"GSSAPI", offered}}); got != offered || err != nil {
+		got, _, err := new(smtpAuth).Start(&smtp.ServerInfo{
+			Name: "mail.example",
+			TLS:  true,
+			Auth: []string{"GSSAPI", offered},
+		})
+		if got != offered || err != nil {
 			t.Errorf("the mechanism is %s (%v), want %s", got, err, offered)
 		}
 	}

@@ -191,17 +191,21 @@ func (m Mail) client(ctx context.Context, domain string) (*mail.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := []mail.Option{mail.WithPort(port), mail.WithHELO(domain), mail.WithDialContextFunc(func(_ context.Context, network, address string) (net.Conn, error) {
-		c, err := new(net.Dialer).DialContext(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		context.AfterFunc(ctx, func() { _ = c.Close() }) // The connection may already be closed.
-		if port == tlsPort {
-			return tls.Client(c, &tls.Config{ServerName: host}), nil
-		}
-		return c, nil
-	})}
+	options := []mail.Option{
+		mail.WithPort(port),
+		mail.WithHELO(domain),
+		mail.WithDialContextFunc(func(_ context.Context, network, address string) (net.Conn, error) {
+			c, err := new(net.Dialer).DialContext(ctx, network, address)
+			if err != nil {
+				return nil, err
+			}
+			context.AfterFunc(ctx, func() { _ = c.Close() }) // The connection may already be closed.
+			if port == tlsPort {
+				return tls.Client(c, &tls.Config{ServerName: host}), nil
+			}
+			return c, nil
+		}),
+	}
 	switch {
 	case port == tlsPort:
 		options = append(options, mail.WithTLSPolicy(mail.NoTLS)) // The dialer already uses TLS.

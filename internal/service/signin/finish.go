@@ -115,7 +115,8 @@ type signInAttempt struct {
 }
 
 func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
-	if err := user.ValidateDevice(rq.installation.Model, rq.installation.Os, rq.installation.App, rq.installation.NetworkType, rq.installation.Carrier); err != nil {
+	if err := user.ValidateDevice(rq.installation.Model, rq.installation.Os, rq.installation.App,
+		rq.installation.NetworkType, rq.installation.Carrier); err != nil {
 		return nil, err // Fail before a login name is reserved.
 	}
 	if req.Reclaim && req.SignUp {
@@ -137,10 +138,20 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	}
 	from := rq.GeoIP.find(rq.From)
 	entered, err := call[*pb.SignInDeviceResponse](rq, rq.as(in.user), &pb.SignInDeviceRequest{
-		First: in.first, Second: in.second, Create: in.create, Reclaim: in.reclaim, Replaces: in.replaces,
-		Model: rq.installation.Model, Os: rq.installation.Os, App: rq.installation.App,
-		NetworkType: rq.installation.NetworkType, Carrier: rq.installation.Carrier,
-		Network: rq.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(rq.DataCentres, fmt.Sprint("AS", from.ASN)),
+		First:       in.first,
+		Second:      in.second,
+		Create:      in.create,
+		Reclaim:     in.reclaim,
+		Replaces:    in.replaces,
+		Model:       rq.installation.Model,
+		Os:          rq.installation.Os,
+		App:         rq.installation.App,
+		NetworkType: rq.installation.NetworkType,
+		Carrier:     rq.installation.Carrier,
+		Network:     rq.network(),
+		City:        from.city(),
+		Region:      from.region(),
+		DataCentre:  from.Anonymous || slices.Contains(rq.DataCentres, fmt.Sprint("AS", from.ASN)),
 	})
 	if err != nil {
 		return nil, err
@@ -152,12 +163,17 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 		if in.reclaim {
 			t.Notes = []string{in.replaces}
 		}
-		more.Ticket, resp.Next = rq.tickets.seal(t), &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
+		more.Ticket = rq.tickets.seal(t)
+		resp.Next = &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
 	}
 	if entered.IssuedAt == 0 {
 		return resp, nil
 	}
-	tokens, err := rq.tokens(&pb.Ticket{Use: pb.Ticket_REFRESH, UserId: in.user, Device: rq.device, Proves: &pb.VerifiedProof{Id: in.first.Id}}, entered.IssuedAt, req.Cookie)
+	tokens, err := rq.tokens(
+		&pb.Ticket{Use: pb.Ticket_REFRESH, UserId: in.user, Device: rq.device, Proves: &pb.VerifiedProof{Id: in.first.Id}},
+		entered.IssuedAt,
+		req.Cookie,
+	)
 	resp.Next = &pb.FinishSignInResponse_Tokens{Tokens: tokens}
 	return resp, err
 }
@@ -185,7 +201,8 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 	}
 	c := in.first.Credential
 	at, ways, err := rq.lookUpWithRecovery(c)
-	if held := pb.FindCredential(at.GetCredentials(), c.Method, c.Name); held != nil && req.UserId == "" { // Accounts that added the credential later may be an attacker's.
+	// Accounts that added the credential later may be an attacker's.
+	if held := pb.FindCredential(at.GetCredentials(), c.Method, c.Name); held != nil && req.UserId == "" {
 		ways = slices.DeleteFunc(ways, func(w recoveryOption) bool { return w.Credential.AddedAt > held.AddedAt })
 	}
 	back := chosenAccount(req, ways)
@@ -210,7 +227,11 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 	case !user.CreateUsers.Of(rq.Policy):
 		return in, errSignUpClosed
 	}
-	held, err := call[*pb.ClaimLoginNameResponse](rq, rq.as(rq.newUserID(rand.Text())), &pb.ClaimLoginNameRequest{Name: c.Name, Replaces: cmp.Or(at.user, at.stale), Reserve: true})
+	held, err := call[*pb.ClaimLoginNameResponse](rq, rq.as(rq.newUserID(rand.Text())), &pb.ClaimLoginNameRequest{
+		Name:     c.Name,
+		Replaces: cmp.Or(at.user, at.stale),
+		Reserve:  true,
+	})
 	return signInAttempt{user: held.GetUserId(), first: in.first, create: true}, err
 }
 

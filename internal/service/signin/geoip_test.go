@@ -52,7 +52,14 @@ func TestGeoIP_FindsCityAndAnomalies(t *testing.T) {
 	t.Parallel()
 	maps, err := ReadGeoIP([]string{
 		mapFile(t, city("Leeds", "GB", 53.8, -1.55), city("Sheffield", "GB", 53.38, -1.47), city("Sydney", "AU", -33.87, 151.21)),
-		mapFile(t, mm.Map{}, mm.Map{"autonomous_system_number": mm.Uint32(2856)}, mm.Map{}, mm.Map{"autonomous_system_number": mm.Uint32(16509)}, mm.Map{"is_anonymous": mm.Bool(true)}),
+		mapFile(
+			t,
+			mm.Map{},
+			mm.Map{"autonomous_system_number": mm.Uint32(2856)},
+			mm.Map{},
+			mm.Map{"autonomous_system_number": mm.Uint32(16509)},
+			mm.Map{"is_anonymous": mm.Bool(true)},
+		),
 	})
 	must(t, err)
 	fx := newFixture(t)

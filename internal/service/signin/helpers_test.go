@@ -82,8 +82,16 @@ func newFixture(t *testing.T, keys ...any) *fixture {
 	fx := &fixture{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &pol, Key: key}}
 	fx.server.SetPolicy(pol)
 	fx.Service = New(Deps{
-		Tenants: new(tenancy.Registry), Settings: func(t *tenancy.Tenant) *Tenant { return t.Settings.(*Tenant) }, Page: func() string { return page }, Pool: outbound.NewPool(nil, ""),
-		Registry: reg, Node: fx, Monotonic: fx.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&fx.logged, nil)),
+		Tenants:   new(tenancy.Registry),
+		Settings:  func(t *tenancy.Tenant) *Tenant { return t.Settings.(*Tenant) },
+		Page:      func() string { return page },
+		Pool:      outbound.NewPool(nil, ""),
+		Registry:  reg,
+		Node:      fx,
+		Monotonic: fx.Now,
+		Post:      hooks.Post,
+		Mailbox:   &Mailbox{},
+		Log:       slog.New(slog.NewTextHandler(&fx.logged, nil)),
 	})
 	fx.timeout = time.Minute // Hashing can be slow on a busy machine.
 	fx.after = func(time.Duration) <-chan time.Time { return time.After(0) }

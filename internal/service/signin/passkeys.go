@@ -26,7 +26,9 @@ func (rq *request) relyingParty() (*webauthn.WebAuthn, error) {
 	config := &webauthn.Config{
 		RPID: rq.host(), RPDisplayName: rq.host(), RPOrigins: []string{rq.url()},
 		AuthenticatorSelection: protocol.AuthenticatorSelection{
-			ResidentKey: protocol.ResidentKeyRequirementRequired, RequireResidentKey: protocol.ResidentKeyRequired(), UserVerification: protocol.VerificationRequired,
+			ResidentKey:        protocol.ResidentKeyRequirementRequired,
+			RequireResidentKey: protocol.ResidentKeyRequired(),
+			UserVerification:   protocol.VerificationRequired,
 		},
 	}
 	for _, origin := range rq.PasskeyOrigins {

@@ -53,7 +53,10 @@ func (k passkey) proof(t *testing.T, ceremony, challenge, options string) *pb.Pr
 func (a *app) makes(origin string) (passkey, *pb.AddCredentialRequest) {
 	public, key, err := ed25519.GenerateKey(nil)
 	must(a.t, err)
-	k := passkey{key, a.tokens.UserId, origin, protocol.FlagUserPresent | protocol.FlagUserVerified, 0, map[int]any{1: 1, 3: -8, -1: 6, -2: []byte(public)}, "none"}
+	k := passkey{
+		key, a.tokens.UserId, origin, protocol.FlagUserPresent | protocol.FlagUserVerified, 0,
+		map[int]any{1: 1, 3: -8, -1: 6, -2: []byte(public)}, "none",
+	}
 	return k, a.offers(k)
 }
 
@@ -111,6 +114,7 @@ func TestPasskey_RejectsExpensiveKey(t *testing.T) {
 	k, _ := eve.makes(page)
 	k.public = rsa(8192)
 	eve.refused(eve.offers(k), entity.Denied)
-	k.public, k.format = rsa(4096), "packed" // It would be refused if the attestation were checked.
+	k.public = rsa(4096)
+	k.format = "packed" // It would be refused if the attestation were checked.
 	eve.do(eve.offers(k))
 }

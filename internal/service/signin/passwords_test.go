@@ -187,7 +187,11 @@ func TestPassword_RejectsWeak(t *testing.T) {
 	ann := newFixture(t, "password_sign_up", true).app()
 	ann.refused(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: "Ann_of_the_garden"}), entity.Invalid)
 	ann.finish(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: password}))
-	for _, guess := range []string{"Ann_of_the_garden", "@ann_of_the_garden ", "ａnn_of_the_garden", "12345678", "Password1", "qwertyuiop", "ababababab", "１２３４５６７８", "987654321", "0123456789", "abcdefgh", "12341234", "Jennifer", "chocolate", "drowssap", "йцукенгшщз"} {
+	for _, guess := range []string{
+		"Ann_of_the_garden", "@ann_of_the_garden ", "ａnn_of_the_garden", "12345678", "Password1", "qwertyuiop",
+		"ababababab", "１２３４５６７８", "987654321", "0123456789", "abcdefgh", "12341234", "Jennifer", "chocolate",
+		"drowssap", "йцукенгшщз",
+	} {
 		ann.refused(&pb.SetPasswordRequest{Password: guess}, entity.Invalid)
 	}
 }

@@ -38,7 +38,14 @@ func TestRestoreAccess_ReturnsAccountAfterApproval(t *testing.T) {
 			ann := fx.app().signIn(annNumber)
 			id := ann.do(&pb.OpenCaseRequest{RequestId: "1", Kind: pb.Case_RIGHTS, Text: "My phone was stolen."}).(*pb.OpenCaseResponse).CaseId
 			restore := func(lost string) proto.Message {
-				return &pb.DecideCaseRequest{CaseId: id, Decision: &pb.CaseDecision{Outcome: pb.CaseDecision_RESTORE_ACCESS, Statement: "Sign in again.", LostUserId: lost}}
+				return &pb.DecideCaseRequest{
+					CaseId: id,
+					Decision: &pb.CaseDecision{
+						Outcome:    pb.CaseDecision_RESTORE_ACCESS,
+						Statement:  "Sign in again.",
+						LostUserId: lost,
+					},
+				}
 			}
 			pia := fx.privacyStaff("pia@example.org", id)
 			approve := &pb.ApproveCaseRequest{CaseId: id, SeenSeq: 10}

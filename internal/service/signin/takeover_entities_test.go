@@ -55,7 +55,10 @@ func (s *entityTakeover) play() {
 		}
 	}()
 	changed := s.settle()
-	s.thiefs = s.credentials("thief", pb.Credential_MAIL, pb.Credential_PHONE, pb.Credential_PASSWORD, pb.Credential_PASSKEY, pb.Credential_SECOND_PASSWORD, pb.Credential_RECOVERY_MAIL)
+	s.thiefs = s.credentials(
+		"thief", pb.Credential_MAIL, pb.Credential_PHONE, pb.Credential_PASSWORD, pb.Credential_PASSKEY,
+		pb.Credential_SECOND_PASSWORD, pb.Credential_RECOVERY_MAIL,
+	)
 	began := s.Now()
 	for range 1 + s.IntN(40) {
 		s.move()
@@ -99,7 +102,8 @@ func (s *entityTakeover) settle() (changed time.Time) {
 		must(s.t, err)
 	}
 	does(&pb.SignInDeviceRequest{First: s.proof(s.owners[0]), Create: true, Network: "home"})
-	confirms, young := s.owners[0], s.IntN(3) == 0
+	confirms := s.owners[0]
+	young := s.IntN(3) == 0
 	if s.IntN(2) == 0 {
 		more := s.credentials("owner", pb.Credential_SECOND_PASSWORD, pb.Credential_RECOVERY_MAIL)
 		for _, c := range more[:1+s.IntN(2)] {
@@ -119,7 +123,8 @@ func (s *entityTakeover) settle() (changed time.Time) {
 		s.advance(8 * day)
 	}
 	if s.owners[0].Method == pb.Credential_MAIL && s.IntN(3) == 0 {
-		s.owners[0], changed = s.credentials("owner's new", pb.Credential_MAIL)[0], s.Now()
+		s.owners[0] = s.credentials("owner's new", pb.Credential_MAIL)[0]
+		changed = s.Now()
 		does(&pb.ConfirmLoginRequest{Proved: s.proof(confirms)})
 		does(&pb.StoreCredentialRequest{Proved: s.proof(s.owners[0])})
 	}

@@ -62,7 +62,8 @@ func (tk *takeover) play(seed int) {
 	}
 	tk.heard = nil
 	tk.calls = nil
-	tk.owners, tk.thiefs = names(1), append(names(2), names(3)[0])
+	tk.owners = names(1)
+	tk.thiefs = append(names(2), names(3)[0])
 	tk.Shuffle(len(tk.owners), func(i, j int) { tk.owners[i], tk.owners[j] = tk.owners[j], tk.owners[i] })
 	tk.owners = tk.owners[:1+tk.IntN(3)/2]
 	phone := tk.app()
@@ -73,7 +74,8 @@ func (tk *takeover) play(seed int) {
 	if tk.IntN(3) == 0 {
 		must(tk.t, phone.directly(&pb.StoreCredentialRequest{Proved: challenge(&pb.Credential{Method: pb.Credential_PASSWORD, Name: "the owner's"})}))
 	}
-	tk.user, tk.devices = phone.tokens.UserId, []*app{phone, phone.links()}
+	tk.user = phone.tokens.UserId
+	tk.devices = []*app{phone, phone.links()}
 	tk.advance(8 * day)
 	oldest := tk.look(tk.user).Credentials[0]
 
@@ -228,7 +230,8 @@ func (tk *takeover) strikes(oldest *pb.Credential) {
 	for _, name := range tk.thiefs {
 		if eve := tk.app(); tk.enters(eve, name, &pb.FinishSignInRequest{IgnoreFormer: true}) {
 			_, err := eve.try(&pb.RemoveCredentialRequest{Id: oldest.Id})
-			tk.devices, tk.trace = append(tk.devices, eve), append(tk.trace, fmt.Sprintf("signs in with %s, and removes the oldest name: %v", name, err))
+			tk.devices = append(tk.devices, eve)
+			tk.trace = append(tk.trace, fmt.Sprintf("signs in with %s, and removes the oldest name: %v", name, err))
 		}
 	}
 }

@@ -119,7 +119,8 @@ func TestRecycledNumber_UsedAccountIsNotIdle(t *testing.T) {
 	for week := range 30 {
 		fx.advance(7 * day)
 		ann.tokens = ann.do(&pb.RefreshRequest{RequestId: fmt.Sprint(week), RefreshToken: ann.tokens.RefreshToken}).(*pb.RefreshResponse).Tokens
-		_, err := call[*pb.ActAsUserResponse](&request{Service: fx.Service, ctx: t.Context()}, entity.KeyCaller(1, "shop", bot.tokens.UserId), &pb.ActAsUserRequest{})
+		_, err := call[*pb.ActAsUserResponse](&request{Service: fx.Service, ctx: t.Context()},
+			entity.KeyCaller(1, "shop", bot.tokens.UserId), &pb.ActAsUserRequest{})
 		must(t, err)
 	}
 	fx.app().signIn(annNumber).inside(ann, true)
@@ -443,7 +444,8 @@ func TestPendingDevice_CannotReadCalendarURL(t *testing.T) {
 	fx.advance(25 * time.Hour)
 	for a, want := range map[*app]int{ann: 1, fx.stranger(1).signIn(annMail): 0} {
 		who := entity.UserCaller(1, a.tokens.UserId, a.claims().Device)
-		if got, err := call[*pb.ListCalendarsResponse](&request{Service: fx.Service, ctx: t.Context()}, who, &pb.ListCalendarsRequest{}); len(got.GetCalendars()) != want || err != nil {
+		if got, err := call[*pb.ListCalendarsResponse](&request{Service: fx.Service, ctx: t.Context()},
+			who, &pb.ListCalendarsRequest{}); len(got.GetCalendars()) != want || err != nil {
 			t.Errorf("the calendars are %v (%v), want %d", got, err, want)
 		}
 	}

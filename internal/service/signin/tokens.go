@@ -38,7 +38,14 @@ func (rq *request) tokens(refresh *pb.Ticket, issuedAt int64, cookie bool) (*pb.
 }
 
 func (rq *request) mint(userID, device string, issuedAt int64, life time.Duration) (string, error) {
-	return auth.MintAccess(rq.Key, auth.Claims{User: userID, Tenant: rq.Name, Device: device, Audience: rq.Audience, IssuedAt: issuedAt, Expires: issuedAt + int64(life/time.Second)})
+	return auth.MintAccess(rq.Key, auth.Claims{
+		User:     userID,
+		Tenant:   rq.Name,
+		Device:   device,
+		Audience: rq.Audience,
+		IssuedAt: issuedAt,
+		Expires:  issuedAt + int64(life/time.Second),
+	})
 }
 
 // cookie returns a refresh token cookie. Each user has a separate one, because browser tabs may be signed
@@ -69,7 +76,10 @@ func (rq *request) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) 
 	owner := rq.as(t.UserId)
 	owner.Device = t.Device
 	rotated, err := call[*pb.RotateResponse](rq, owner, &pb.RotateRequest{
-		Login: t.Proves.Id, Rotations: t.Rotations, Request: binary.BigEndian.Uint64(rq.tickets.mac("request", []byte(req.RequestId))), Elsewhere: t.Device != rq.device,
+		Login:     t.Proves.Id,
+		Rotations: t.Rotations,
+		Request:   binary.BigEndian.Uint64(rq.tickets.mac("request", []byte(req.RequestId))),
+		Elsewhere: t.Device != rq.device,
 	})
 	if err == nil && rotated.IssuedAt == 0 {
 		err = errRefreshTokenReused

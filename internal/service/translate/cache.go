@@ -91,7 +91,9 @@ func (c *cache) put(k key, r result, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries[n] == nil {
-		c.entries[n], c.order, c.bytes = e, append(c.order, n), c.bytes+len(e.sealed)+entryBytes
+		c.entries[n] = e
+		c.order = append(c.order, n)
+		c.bytes += len(e.sealed) + entryBytes
 	}
 	c.trim(now)
 }

@@ -18,7 +18,12 @@ func TestCache_NeedsOriginalAndExpires(t *testing.T) {
 			t.Error("the cache can be read without the original")
 		}
 	}
-	for _, other := range []key{c.key(2, []byte("hola"), "here"), c.key(1, []byte("hola!"), "here"), c.key(1, []byte("hola"), "there"), newCache().key(1, []byte("hola"), "here")} {
+	for _, other := range []key{
+		c.key(2, []byte("hola"), "here"),
+		c.key(1, []byte("hola!"), "here"),
+		c.key(1, []byte("hola"), "there"),
+		newCache().key(1, []byte("hola"), "here"),
+	} {
 		if _, known := c.get(other, now); known {
 			t.Error("another key has found the result")
 		}

@@ -268,7 +268,12 @@ func (v *request) withQuota(amount int, do func() error) error {
 	}
 	err := do()
 	if _, free := errors.AsType[refundableError](err); free {
-		_, _ = call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount), Back: true}) // The refund is best effort.
+		// The refund is best effort.
+		_, _ = call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{
+			Voice:  v.voice,
+			Amount: uint32(amount),
+			Back:   true,
+		})
 	}
 	return err
 }

@@ -91,7 +91,8 @@ func (w *Worker) newCallbackBody(ctx context.Context, t entity.Tenant, m *pb.Cal
 		b.To = b.GroupID
 	}
 	if m.RevokedSeq != 0 {
-		b.ChatType, b.RecallID = "recall", payload.MessageID(m.ConversationId, m.RevokedSeq)
+		b.ChatType = "recall"
+		b.RecallID = payload.MessageID(m.ConversationId, m.RevokedSeq)
 		b.Payload = map[string]any{"ack_message_id": b.RecallID, "bodies": []any{}, "ext": struct{}{}}
 		return b
 	}

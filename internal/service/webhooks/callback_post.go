@@ -97,7 +97,9 @@ func (w *Worker) deliverCallback(ctx context.Context, tq *tenantQueue, e *endpoi
 	send := func(eventType, to string) {
 		// The ID is stable across retries. It includes the time, because a seq can be reused after a restore.
 		id := sha256.Sum256(fmt.Appendln(nil, b.MessageID, b.Timestamp, eventType, to))
-		b.EventType, b.To, b.CallID = eventType, to, fmt.Sprintf("%s_%x", b.AppKey, id[:16])
+		b.EventType = eventType
+		b.To = to
+		b.CallID = fmt.Sprintf("%s_%x", b.AppKey, id[:16])
 		a := Attempt{At: time.Now(), Type: eventType, MessageID: b.MessageID, Result: string(delivered)}
 		if b.RecallID != "" {
 			a.Type = b.ChatType

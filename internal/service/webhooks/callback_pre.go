@@ -68,7 +68,8 @@ func (w *Worker) askCallback(ctx context.Context, tq *tenantQueue, e *endpoint, 
 		return v, errCallbackDown
 	}
 	b := w.newCallbackBody(ctx, tq.number, m)
-	b.CallID, b.Timestamp = b.AppKey+"_"+rand.Text(), e.now().UnixMilli()
+	b.CallID = b.AppKey + "_" + rand.Text()
+	b.Timestamp = e.now().UnixMilli()
 	a := Attempt{At: time.Now(), Type: "pre_send", MessageID: b.MessageID}
 	var answer bytes.Buffer
 	var how outcome

@@ -63,7 +63,13 @@ func (r *hostFixture) start() {
 	r.db, err = storage.Open(storage.Config{FS: r.disk, Dir: "db", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { panic(err) }})
 	must(r.t, err)
 	log := slog.New(slog.DiscardHandler)
-	r.worker, err = New(Config{Registry: r.reg, Tenants: new(tenancy.Registry), Webhook: func(*tenancy.Tenant) outbound.Webhook { return local(r.url) }, Log: log, Metrics: prometheus.NewRegistry()})
+	r.worker, err = New(Config{
+		Registry: r.reg,
+		Tenants:  new(tenancy.Registry),
+		Webhook:  func(*tenancy.Tenant) outbound.Webhook { return local(r.url) },
+		Log:      log,
+		Metrics:  prometheus.NewRegistry(),
+	})
 	must(r.t, err)
 	r.host, err = host.Start(host.Config{
 		Registry: r.reg, Storage: r.db, Consumers: map[string]host.Consumer{"webhooks": r.worker}, Log: log,

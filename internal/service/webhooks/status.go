@@ -64,7 +64,9 @@ func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 
 // Add adds the status of the same webhook in another replica set.
 func (s *Status) Add(other Status) {
-	s.Failures, s.Error, s.Attempts = s.Failures+other.Failures, cmp.Or(s.Error, other.Error), mergeAttempts(s.Attempts, other.Attempts)
+	s.Failures += other.Failures
+	s.Error = cmp.Or(s.Error, other.Error)
+	s.Attempts = mergeAttempts(s.Attempts, other.Attempts)
 }
 
 // mergeAttempts returns the newest attempts of two lists, each of which has the newest first.
@@ -87,7 +89,8 @@ func (w *Worker) Resume(t entity.Tenant) {
 func (w *Worker) recordAttempt(tq *tenantQueue, a Attempt, err error) {
 	a.TookMs = float64(time.Since(a.At).Microseconds()) / 1000
 	if err != nil {
-		a.Result, a.Error = "failed", err.Error()
+		a.Result = "failed"
+		a.Error = err.Error()
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

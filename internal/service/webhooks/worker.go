@@ -154,8 +154,11 @@ func New(cfg Config) (*Worker, error) {
 	if w.show == nil {
 		return nil, fmt.Errorf("method %s is not registered", showMethod)
 	}
-	w.showAccount, w.showReport = cfg.Registry.ByName(showAccountMethod), cfg.Registry.ByName(showReportMethod) // Registered by the same feature as showMethod.
-	w.queues, w.callbacks = tenancy.NewSlot(w.updateQueue), tenancy.NewSlot(w.updateCallbackQueues)
+	// Registered by the same feature as showMethod.
+	w.showAccount = cfg.Registry.ByName(showAccountMethod)
+	w.showReport = cfg.Registry.ByName(showReportMethod)
+	w.queues = tenancy.NewSlot(w.updateQueue)
+	w.callbacks = tenancy.NewSlot(w.updateCallbackQueues)
 	var err error
 	w.metrics, err = newMetrics(cfg.Metrics)
 	w.group = workgroup.New(cfg.Log)
@@ -185,7 +188,8 @@ func (w *Worker) updateQueue(t *tenancy.Tenant, tq *tenantQueue) *tenantQueue {
 	tq.checks = health{}
 	tq.dropping = false
 	if hook.Set() {
-		tq.endpoint, tq.label = w.endpoint(t.Name, hook), t.Label()
+		tq.endpoint = w.endpoint(t.Name, hook)
+		tq.label = t.Label()
 	}
 	return tq
 }

@@ -107,7 +107,14 @@ func TestChart_ReferencesResolve(t *testing.T) {
 	node := m.nodes.Spec.Template
 	node.Spec.Volumes = append(node.Spec.Volumes, core.Volume{Name: m.nodes.Spec.VolumeClaimTemplates[0].Name})
 	checkPod(t, node, []core.Service{m.clients, m.peers}, m.nodes.Spec.Selector, m.budget.Spec.Selector, &m.network.Spec.PodSelector)
-	checkPod(t, m.gateways.Spec.Template, []core.Service{m.gatewayClients}, m.gateways.Spec.Selector, m.gatewayBudget.Spec.Selector, &m.gatewayNetwork.Spec.PodSelector)
+	checkPod(
+		t,
+		m.gateways.Spec.Template,
+		[]core.Service{m.gatewayClients},
+		m.gateways.Spec.Selector,
+		m.gatewayBudget.Spec.Selector,
+		&m.gatewayNetwork.Spec.PodSelector,
+	)
 	if maps.Equal(node.Labels, m.gateways.Spec.Template.Labels) {
 		t.Error("nodes and gateways have the same labels")
 	}

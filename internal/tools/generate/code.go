@@ -62,7 +62,13 @@ func loadCode(root string, c contract, fresh map[string][]byte) (*codeIndex, err
 	if err != nil || len(dirs) == 0 {
 		return nil, err
 	}
-	config := &packages.Config{Mode: packages.LoadAllSyntax, Dir: root, Env: append(os.Environ(), "CGO_ENABLED=0"), Overlay: map[string][]byte{}, ParseFile: parse}
+	config := &packages.Config{
+		Mode:      packages.LoadAllSyntax,
+		Dir:       root,
+		Env:       append(os.Environ(), "CGO_ENABLED=0"),
+		Overlay:   map[string][]byte{},
+		ParseFile: parse,
+	}
 	for name, text := range fresh {
 		if present, err := os.ReadFile(filepath.Join(root, name)); err != nil || !bytes.Equal(present, text) {
 			config.Overlay[filepath.Join(root, name)] = text
@@ -87,7 +93,8 @@ func loadCode(root string, c contract, fresh map[string][]byte) (*codeIndex, err
 func featureDirs(root string) (dirs []string, err error) {
 	files, err := find(root, ".go")
 	for _, name := range files {
-		if strings.HasSuffix(name, "_test.go") || !strings.HasPrefix(name, "actors/feature/") && !customServer.MatchString(name) && path.Dir(name) != serviceDir {
+		if strings.HasSuffix(name, "_test.go") ||
+			!strings.HasPrefix(name, "actors/feature/") && !customServer.MatchString(name) && path.Dir(name) != serviceDir {
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(root, name))

@@ -67,7 +67,9 @@ func run(command string, in io.Reader, out io.Writer) (err error) {
 func read(in io.Reader, progress io.Writer) (results []*result, err error) {
 	running := map[[2]string]*result{} // by package and name
 	finish := func(r *result, e event) {
-		r.action, r.seconds, results = e.Action, e.Elapsed, append(results, r)
+		r.action = e.Action
+		r.seconds = e.Elapsed
+		results = append(results, r)
 		delete(running, [2]string{r.pkg, r.name})
 		if r.action == "fail" {
 			fmt.Fprintf(progress, "%s", r.output)

@@ -122,7 +122,8 @@ func MarkdownV2(input string) (string, []Entity, error) {
 
 // stepV2 consumes one marker, or one byte of text.
 func (p *markdownParser) stepV2() error {
-	c, kind := p.rest[0], p.innermost().Type
+	c := p.rest[0]
+	kind := p.innermost().Type
 	switch inCode := kind == "code" || kind == "pre"; {
 	case p.skipEscape(), inCode && c != '`':
 	case p.inQuote && endsQuote(p.rest):
