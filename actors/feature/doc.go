@@ -3,7 +3,8 @@
 //
 // # Overview
 //
-// Create a directory with these files, and add the feature to [All]:
+// Choose one of the areas that ARCHITECTURE.md lists, such as messaging. In it, create a directory with
+// these files, and add the feature to [All]:
 //
 //	actors/feature/messaging/polls/polls.proto   the API: methods, events and tables
 //	actors/feature/messaging/polls/polls.go      the handlers and hooks
@@ -355,6 +356,8 @@
 // A self-contained feature, such as folders, changes no server code outside its directory except [All].
 // Most features also update these tests and documents:
 //
+//	actors/feature/AREA/README.md       a row that links its service, screens, tests and guide
+//	ARCHITECTURE.md                     its name in the table of areas
 //	actors/pb/testdata/numbers.golden   its event and table numbers
 //	test/clients/transports_test.go     a row in `trials` for each method with a conversation_id
 //	test/features/polls_test.go         tests that a script cannot express
@@ -372,8 +375,7 @@
 //	the features search and discovery   content that must be searchable
 //	internal/service                    any I/O, such as requests to other servers
 //	internal/server, internal/config    starting, reloading, stopping and configuring that service
-//	actors/architecture_test.go         the allowed imports of a new package
-//	web/src                             the web client's screens
+//	web/src/AREA                        the web client's screens
 //	docs/decisions                      the reasons for a change to shared code
 //
 // `make feature` does not check the `trials` table, so also run `make clients`.
