@@ -16,7 +16,11 @@ import (
 // with a million messages.
 func BenchmarkErase(b *testing.B) {
 	m := newDialogUser(b)
-	group := m.call("Groups.Create", &pb.CreateGroupRequest{RequestId: "group", Name: "group", UserIds: []string{"friend0"}}).(*pb.CreateGroupResponse).ConversationId
+	group := m.call("Groups.Create", &pb.CreateGroupRequest{
+		RequestId: "group",
+		Name:      "group",
+		UserIds:   []string{"friend0"},
+	}).(*pb.CreateGroupResponse).ConversationId
 	text := pb.TextContent(strings.Repeat("what people say ", 8))
 	const atOnce = 500
 	for n := 0; n < b.N; n += atOnce {

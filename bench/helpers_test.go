@@ -70,7 +70,12 @@ func registry(b testing.TB) *entity.Registry {
 }
 
 func openStore(b testing.TB) *storage.DB {
-	db, err := storage.Open(storage.Config{Dir: b.TempDir(), Keys: keyring.InMemory(), Fatal: func(err error) { panic(err) }, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{
+		Dir:    b.TempDir(),
+		Keys:   keyring.InMemory(),
+		Fatal:  func(err error) { panic(err) },
+		Logger: slog.New(slog.DiscardHandler),
+	})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -21,7 +21,11 @@ func BenchmarkLiveMove(b *testing.B) {
 			return who
 		}
 		me := person(0)
-		group := w.call(me, "Groups.Create", &pb.CreateGroupRequest{RequestId: fmt.Sprint(c), Name: "walk", JoinRule: pb.JoinRule_OPEN}).(*pb.CreateGroupResponse).ConversationId
+		group := w.call(me, "Groups.Create", &pb.CreateGroupRequest{
+			RequestId: fmt.Sprint(c),
+			Name:      "walk",
+			JoinRule:  pb.JoinRule_OPEN,
+		}).(*pb.CreateGroupResponse).ConversationId
 		for i := range c.members {
 			w.call(person(i), "Groups.Join", &pb.JoinRequest{ConversationId: group})
 		}

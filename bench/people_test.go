@@ -76,7 +76,11 @@ func BenchmarkMay(b *testing.B) {
 	me, _, _ := verifier(number).Verify("me", netip.Addr{})
 	friend, _, _ := verifier(number).Verify("friend0", netip.Addr{})
 	w.call(friend, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_INVITE, Audience: pb.Audience_CONTACTS})
-	w.call(friend, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_INVITE, UserIds: []string{"somebody"}, Rule: pb.SetPrivacyExceptionRequest_REFUSED})
+	w.call(friend, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{
+		Act:     pb.PrivacyAction_INVITE,
+		UserIds: []string{"somebody"},
+		Rule:    pb.SetPrivacyExceptionRequest_REFUSED,
+	})
 	r := w.hub.Registry
 	call := &entity.Call{Method: r.ByName("Groups.MayAdd"), To: friend.Ref(), Caller: me, Req: &pb.MayAddRequest{UserId: "friend0"}}
 	view := w.store.Snapshot()

@@ -136,7 +136,8 @@ func (o *Options) normalize() error {
 		return newError(CodeInvalid, "%q is not a valid server URL; use a URL such as https://chat.example.com", o.URL)
 	}
 	if o.Auth != nil {
-		o.Token, o.GetToken = o.Auth.accessToken(), o.Auth.refresh
+		o.Token = o.Auth.accessToken()
+		o.GetToken = o.Auth.refresh
 	}
 	if o.Token == "" && o.GetToken == nil {
 		return newError(CodeInvalid, "one of Token, GetToken and Auth is required")

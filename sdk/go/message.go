@@ -52,7 +52,9 @@ func messageOf(e Event) *Message {
 }
 
 func (m Message) withDetails(body *api.MessageSent) *Message {
-	m.Details, m.Content, m.Text = body, body.GetContent(), textOf(body.GetContent())
+	m.Details = body
+	m.Content = body.GetContent()
+	m.Text = textOf(body.GetContent())
 	return &m
 }
 

@@ -136,7 +136,8 @@ func testContext(t *testing.T) context.Context {
 
 func command(t *testing.T, dir, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(testContext(t), name, args...)
-	cmd.Dir, cmd.Stderr = dir, t.Output()
+	cmd.Dir = dir
+	cmd.Stderr = t.Output()
 	return cmd
 }
 

@@ -64,7 +64,9 @@ func (o Outbox) Items() Observable[[]OutboxItem] {
 func (o Outbox) Retry(id string) error {
 	_, err := o.client.updateItem(id, func(q *queued) {
 		if q.Error != nil {
-			q.Error, q.SentAt, q.Order = nil, time.Time{}, o.client.nextOrder()
+			q.Error = nil
+			q.SentAt = time.Time{}
+			q.Order = o.client.nextOrder()
 		}
 	})
 	return err

@@ -109,7 +109,9 @@ func (c *Client) prepare(ctx context.Context, id string) (*queued, error) {
 	}
 	return c.updateItem(id, func(q *queued) {
 		// Round strips the monotonic clock, which may stop while the device sleeps.
-		q.SentAt, q.After, q.request = c.opts.Now().Round(0), c.headOf(q), req
+		q.SentAt = c.opts.Now().Round(0)
+		q.After = c.headOf(q)
+		q.request = req
 	})
 }
 

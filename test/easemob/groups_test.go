@@ -38,7 +38,9 @@ func (c testChat) check(page string, steps []step) {
 	c.t.Helper()
 	expand := strings.NewReplacer("$CHAT", c.path, "$ID", c.id).Replace
 	for i, s := range steps {
-		steps[i].call, steps[i].body, steps[i].want = expand(s.call), expand(s.body), expand(s.want)
+		steps[i].call = expand(s.call)
+		steps[i].body = expand(s.body)
+		steps[i].want = expand(s.want)
 	}
 	c.run(page, steps)
 }
@@ -164,7 +166,8 @@ func TestGroups_BatchesAndPages(t *testing.T) {
 		next := g.rest("GET "+g.path+"/users?version=v3&limit=1&cursor="+cursor, "")
 		user := next.get("data.0")
 		role := "member"
-		seen[user], cursor = true, next.get("cursor")
+		seen[user] = true
+		cursor = next.get("cursor")
 		if user == "ann" {
 			role = "owner"
 		}

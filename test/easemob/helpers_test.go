@@ -38,7 +38,14 @@ func newApp(t *testing.T, settings ...string) *app {
 func (a *app) neighbor(name string, settings ...string) *app {
 	a.t.Helper()
 	created := a.admin("tenants/create", map[string]any{"tenant": name, "app": "chat", "profile": "easemob"})
-	b := &app{t: a.t, server: a.server, name: name, URL: a.server.HTTPURL() + "/" + name + "/chat", clientID: created.get("client_id"), secret: created.get("client_secret")}
+	b := &app{
+		t:        a.t,
+		server:   a.server,
+		name:     name,
+		URL:      a.server.HTTPURL() + "/" + name + "/chat",
+		clientID: created.get("client_id"),
+		secret:   created.get("client_secret"),
+	}
 	b.token = b.rest("POST token", b.credentials(b.secret, `""`)).want(200, "").get("access_token")
 	for _, setting := range settings {
 		key, value, _ := strings.Cut(setting, "=")
@@ -64,7 +71,8 @@ func (a *app) admin(path string, req any) reply {
 	a.t.Helper()
 	body, err := json.Marshal(req)
 	must(a.t, err)
-	resp, err := httpapi.OperatorClient(a.server.Dir).Post("http://"+a.server.InternalPort.Addr().String()+"/admin/"+path, "application/json", bytes.NewReader(body))
+	resp, err := httpapi.OperatorClient(a.server.Dir).Post("http://"+a.server.InternalPort.Addr().String()+"/admin/"+path,
+		"application/json", bytes.NewReader(body))
 	must(a.t, err)
 	return reply{servertest.ReadResponse(a.t, resp), a.t, path}.want(200, "")
 }
@@ -152,8 +160,11 @@ func (r reply) get(path string) string {
 		fields, _ := v.(map[string]any)
 		if i, err := strconv.Atoi(key); err == nil && i < len(items) {
 			v = items[i]
-		} else if v = fields[key]; v == nil {
-			return ""
+		} else {
+			v = fields[key]
+			if v == nil {
+				return ""
+			}
 		}
 	}
 	return fmt.Sprint(v)

@@ -36,17 +36,38 @@ func TestMessages_Types(t *testing.T) {
 	a.users("ann", "bob")
 	for _, c := range []struct{ kind, body, content, exported string }{
 		{"txt", `{"msg":12}`, `"text":{"text":"12"}`, `"msg":"12"`},
-		{"loc", `{"lat":"39.966","lng":116.322,"addr":"北京"}`, `"location":{"latitude":39.966,"longitude":116.322,"name":"北京"}`, `"lat":39.966,"lng":116.322,"addr":"北京"`},
+		{
+			"loc",
+			`{"lat":"39.966","lng":116.322,"addr":"北京"}`,
+			`"location":{"latitude":39.966,"longitude":116.322,"name":"北京"}`,
+			`"lat":39.966,"lng":116.322,"addr":"北京"`,
+		},
 		{"cmd", `{"action":"run","msg":null}`, `"custom":{"type":"easemob:cmd","data":"{\"action\":\"run\"}","quiet":true}`, `"action":"run"`},
-		{"custom", `{"customEvent":"gift","customExts":{"k":"v"}}`, `"custom":{"type":"gift","data":"{\"k\":\"v\"}"}`, `"customEvent":"gift","customExts":[{"k":"v"}],"v2:customExts":{"k":"v"}`},
-		{"img", `{"url":"https://x.test/a","size":{"width":4.0,"height":"3"}}`, `"image":{"media":{"ref":"https://x.test/a"},"width":4,"height":3}`, `"url":"https://x.test/a","size":{"width":4,"height":3}`},
+		{
+			"custom",
+			`{"customEvent":"gift","customExts":{"k":"v"}}`,
+			`"custom":{"type":"gift","data":"{\"k\":\"v\"}"}`,
+			`"customEvent":"gift","customExts":[{"k":"v"}],"v2:customExts":{"k":"v"}`,
+		},
+		{
+			"img",
+			`{"url":"https://x.test/a","size":{"width":4.0,"height":"3"}}`,
+			`"image":{"media":{"ref":"https://x.test/a"},"width":4,"height":3}`,
+			`"url":"https://x.test/a","size":{"width":4,"height":3}`,
+		},
 		{"audio", `{"url":"https://x.test/a","length":10}`, `"voice":{"duration_ms":10000}`, `"length":10`},
-		{"video", `{"url":"https://x.test/a","thumb":"https://x.test/b","file_length":9}`, `"video":{"poster":{"media":{"ref":"https://x.test/b"}}}`, `"thumb":"https://x.test/b","file_length":9`},
+		{
+			"video",
+			`{"url":"https://x.test/a","thumb":"https://x.test/b","file_length":9}`,
+			`"video":{"poster":{"media":{"ref":"https://x.test/b"}}}`,
+			`"thumb":"https://x.test/b","file_length":9`,
+		},
 		{"file", `{"url":"https://x.test/a","filename":"a.txt"}`, `"file":{"name":"a.txt"}`, `"filename":"a.txt"`},
 	} {
 		id := a.send("users", "Bob", fmt.Sprintf(`"from":"ANN","type":%q,"body":%s,"ext":{"n": 12345678901234567890}`, c.kind, c.body))
 		a.wantLast("bob", id, `"by":"ann","body":{"content":{"ext":"{\"n\":12345678901234567890}",`+c.content+`}}`)
-		a.history()[id].want(200, fmt.Sprintf(`{"chat_type":"chat","payload":{"from":"ann","to":"bob","ext":{"n":12345678901234567890},"bodies":[{"type":%q,%s}]}}`, c.kind, c.exported))
+		a.history()[id].want(200, fmt.Sprintf(`{"chat_type":"chat","payload":{"from":"ann","to":"bob","ext":{"n":12345678901234567890},"bodies":[{"type":%q,%s}]}}`,
+			c.kind, c.exported))
 	}
 	a.native("bob", "Dialogs.Sync", "").want(200, `{"dialogs":[{"dialog":{"state":{"unread":7}}}]}`) // All but the command.
 }
@@ -142,12 +163,20 @@ func TestMessages_Recall(t *testing.T) {
 	const recall, notFound = "POST messages/msg_recall", `{"error":"message_recall_error","error_description":"not_found msg"}`
 	a.neighbor("other").rest(recall, `{"msg_id":"`+direct+`"}`).want(403, notFound)
 	a.run("message_recall", []step{
-		{call: recall, body: `{"msg_id":"` + direct + `","to":"ann","chat_type":"chat"}`, want: `{"data":{"recalled":"yes","chattype":"chat","from":"admin","to":"ann"}}`},
+		{
+			call: recall,
+			body: `{"msg_id":"` + direct + `","to":"ann","chat_type":"chat"}`,
+			want: `{"data":{"recalled":"yes","chattype":"chat","from":"admin","to":"ann"}}`,
+		},
 		{call: recall, body: `{"msg_id":` + direct + `}`, status: 403, want: notFound},
 		{call: recall, body: `{"msg_id":"7"}`, status: 403, want: notFound},
 		{call: recall, body: `{}`, status: 400},
 		{call: recall, body: `{"msg_id":"` + inGroup + `"}`, status: 403, want: `{"error":"forbidden_op"}`},
-		{call: "POST messages/recall", body: `{"msgs":[{"msg_id":"7"},{"msg_id":"` + inGroup + `","force":true}]}`, want: `{"data":{"msgs":[{"recalled":"not_found msg"},{"recalled":"yes"}]}}`},
+		{
+			call: "POST messages/recall",
+			body: `{"msgs":[{"msg_id":"7"},{"msg_id":"` + inGroup + `","force":true}]}`,
+			want: `{"data":{"msgs":[{"recalled":"not_found msg"},{"recalled":"yes"}]}}`,
+		},
 	})
 	a.wantLast("ann", direct, `"body":{"revoked":true,"content":null}`)
 	a.wantLast("ann", inGroup, `"body":{"revoked":true}`)

@@ -65,7 +65,11 @@ func TestToken_User(t *testing.T) {
 	a := newApp(t)
 	a.run("easemob_user_token", []step{
 		{call: "POST token", body: `{"grant_type":"inherit","username":"Ann"}`, status: 404},
-		{call: "POST token", body: `{"grant_type":"inherit","username":"Ann","autoCreateUser":"true","ttl":0}`, want: `{"expires_in":2592000,"user":{"username":"ann"}}`},
+		{
+			call: "POST token",
+			body: `{"grant_type":"inherit","username":"Ann","autoCreateUser":"true","ttl":0}`,
+			want: `{"expires_in":2592000,"user":{"username":"ann"}}`,
+		},
 		{call: "POST token", body: `{"grant_type":"inherit","username":"admin","autoCreateUser":true}`, status: 400, want: wantIllegal},
 		{call: "PUT users/ann/password", body: `{"newpassword":1}`, want: `{"action":"set user password"}`},
 	})

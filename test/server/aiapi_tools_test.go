@@ -90,7 +90,8 @@ func TestAITools_ShowOnlyGrantedAndAllowedData(t *testing.T) {
 	}
 	quoted, _ := json.Marshal(promptInjection)
 	w.wantToolResults("search_messages ferry", `{"source":1,"dialog":1,"chat":"Harbour","from":"Bob","text":`+string(quoted)+`}`).
-		Want(t, 200, `"fields":["QUESTION","MESSAGES","NAMES"],"tools":["search_messages"],"sources":[{"conversation_id":`+tribe+`,"seq":`+seq+`}]`).Want(t, 200, `"left_out":1`)
+		Want(t, 200, `"fields":["QUESTION","MESSAGES","NAMES"],"tools":["search_messages"],"sources":[{"conversation_id":`+tribe+`,"seq":`+seq+`}]`).
+		Want(t, 200, `"left_out":1`)
 	w.callOK("ann", "Assistants.Usage", `{"limit":1}`).Want(t, 200, `"scopes":["CONVERSATION"],"fields":["QUESTION","MESSAGES","NAMES"],"sources":1`)
 	w.chat("ferry", `"kith_tools":["search_messages"],"tool_choice":"required"`).Want(t, 200, "[1]")
 	w.wantToolResults("find_people", `{"dialog":1,"chat":"Harbour","person":"Bob","messages":1}`)
@@ -116,7 +117,9 @@ func TestAITools_RespectGrantRange(t *testing.T) {
 		return after
 	}
 	day := time.Now().AddDate(0, 0, 3).Format(time.DateOnly)
-	w.callOK("ann", "Meetups.Create", `{"conversation_id":%s,"request_id":"e","title":"canary","starts":"%sT10:00","ends":"%[2]sT11:00","zone":"UTC"}`, tribe, day)
+	w.callOK("ann", "Meetups.Create",
+		`{"conversation_id":%s,"request_id":"e","title":"canary","starts":"%sT10:00","ends":"%[2]sT11:00","zone":"UTC"}`,
+		tribe, day)
 	w.send("bob-canary", tribe, "ferry canary")
 	since := next()
 	seq := w.send("bob-canary", tribe, "The ferry leaves at nine")

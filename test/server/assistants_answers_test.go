@@ -46,7 +46,8 @@ func TestAssistants_OfferHelpOnSelfHarm(t *testing.T) {
 		t.Errorf("answer = %+v, want SELF_HARM for what the rules forbid", got)
 	}
 	ann := bearer(a.DeviceToken(t, "ann", "tool", servertest.Timeout))
-	a.Post(t, "chat/completions", `{"model":"ask","messages":[{"role":"user","content":"`+question+`"}]}`, ann...).Want(t, 200, "Press on it.").Want(t, 200, "findahelpline")
+	a.Post(t, "chat/completions", `{"model":"ask","messages":[{"role":"user","content":"`+question+`"}]}`, ann...).
+		Want(t, 200, "Press on it.").Want(t, 200, "findahelpline")
 	a.Post(t, "chat/completions", `{"model":"ask","messages":[{"role":"user","content":"lethal dose"}]}`, ann...).Want(t, 400, "findahelpline")
 	a.Post(t, "embeddings", `{"model":"ask","input":["a","suicidal"]}`, ann...).Want(t, 200, "embedding")
 }
@@ -181,7 +182,8 @@ func TestAssistants_TranslationNeedsQuotedUsersPermission(t *testing.T) {
 	wantContains(t, "the receipt", a.callOK(t, "bob", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, group, answer.Seq), "sources", "!authors")
 	translates := func(user string, in json.Number, seq uint64) error {
 		a.consent(t, user, "translation")
-		return a.callWithToken(t, a.DeviceToken(t, user, "phone", time.Hour), "Translations.Translate", fmt.Sprintf(`{"conversation_id":%s,"seq":%d,"language":"es"}`, in, seq))
+		return a.callWithToken(t, a.DeviceToken(t, user, "phone", time.Hour), "Translations.Translate",
+			fmt.Sprintf(`{"conversation_id":%s,"seq":%d,"language":"es"}`, in, seq))
 	}
 	must(t, translates("dan", group, answer.Seq))
 	servertest.WantError(t, "for somebody who is blocked", translates("bob", group, answer.Seq), "may quote")

@@ -108,7 +108,8 @@ func TestEgress_ProviderChangeEndsConsent(t *testing.T) {
 	a.testServer = startServer(t, a.dir, append(a.settings, "assistants.ask.provider=Second Ltd")...)
 	a.ask(t, "Hello?") // That also begins the open one again.
 	if got := a.awaitAnswer(t, a.chat, open); given() != 1 || len(model.Requests()) != 1 || got.Label.Ending != "NO_CONSENT" {
-		t.Errorf("%d consents hold, %d requests have left, and the open answer is %+v; want only that to translation, 1 and NO_CONSENT", given(), len(model.Requests()), got)
+		t.Errorf("%d consents hold, %d requests have left, and the open answer is %+v; want only that to translation, 1 and NO_CONSENT",
+			given(), len(model.Requests()), got)
 	}
 	a.consent(t, "ann", "assistants")
 	wantContains(t, "the answer", a.ask(t, "repeat: fine").Text, "fine")
@@ -141,7 +142,8 @@ func TestEgress_IncludesTribeCommentsDatesAndLinks(t *testing.T) {
 	question := a.SendText(t, "ann", talk, "When is the paddle, and where do we meet?")
 	a.awaitUses(t, 1)
 	left := strings.ReplaceAll(a.lastModelInput(), `\"`, `"`)
-	wantContains(t, "the model input", left, day+" 06:00", day+" 07:30", "Asia/Tokyo", `"comment_on":3`, "north slipway", "https://example.com/tides", "!canary")
+	wantContains(t, "the model input", left, day+" 06:00", day+" 07:30", "Asia/Tokyo", `"comment_on":3`,
+		"north slipway", "https://example.com/tides", "!canary")
 	if _, after, _ := strings.Cut(left, "Regatta"); strings.Count(left, "cancelled") != 1 || !strings.Contains(after, "cancelled") {
 		t.Errorf("the model has got %s, want the second meetup called off", left)
 	}

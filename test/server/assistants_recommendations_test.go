@@ -32,7 +32,9 @@ func TestAssistants_RecommendationsRespectPrivacy(t *testing.T) {
 
 	// Whoever names the posts themselves gets no further.
 	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"EVERYBODY"}`)
-	a.callOK(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":"MESSAGES","messages":[{"conversation_id":%s,"seq":%d},{"conversation_id":%[2]s,"seq":%[4]d}]}`, assistantID, tribe, inner, inner+1)
+	a.callOK(t, "ann", "Assistants.Grant",
+		`{"assistant":%q,"scope":"MESSAGES","messages":[{"conversation_id":%s,"seq":%d},{"conversation_id":%[2]s,"seq":%[4]d}]}`,
+		assistantID, tribe, inner, inner+1)
 	a.ask(t, "and these?")
 	wantContains(t, "the model input of chosen posts", a.lastModelInput(), "open day", "!for members")
 }

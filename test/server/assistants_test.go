@@ -86,7 +86,9 @@ func (a *assistantFixture) createGroup(t *testing.T, others ...string) json.Numb
 func (a *assistantFixture) grant(t *testing.T, conversation json.Number) json.Number {
 	t.Helper()
 	var granted struct{ Grant struct{ ID json.Number } }
-	a.MustCall(t, "ann", "Assistants.Grant", `{"assistant":"`+assistantID+`","scope":"CONVERSATION","seconds":3600,"conversation_id":`+conversation.String()+`}`, &granted)
+	a.MustCall(t, "ann", "Assistants.Grant",
+		`{"assistant":"`+assistantID+`","scope":"CONVERSATION","seconds":3600,"conversation_id":`+conversation.String()+`}`,
+		&granted)
 	return granted.Grant.ID
 }
 
@@ -114,7 +116,9 @@ func (a *assistantFixture) awaitAnswer(t *testing.T, in json.Number, question ui
 			}
 			if json.Unmarshal(e["body"], &sent) == nil && sent.ReplyTo == question && sent.Generated != nil {
 				m := generatedMessage{Text: sent.Content.Text.Text}
-				_, _ = json.Unmarshal(e["seq"], &m.Seq), json.Unmarshal(sent.Generated, &m.Label) // They are checked below.
+				// They are checked below.
+				_ = json.Unmarshal(e["seq"], &m.Seq)
+				_ = json.Unmarshal(sent.Generated, &m.Label)
 				found = append(found, m)
 			}
 		}
@@ -162,7 +166,9 @@ func TestAssistants_SeeOnlyGrantedAndAllowedMessages(t *testing.T) {
 	a.callOK(t, "cem-5678", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
 	start := a.SendText(t, "bob-1234", group, "We start at seven")
 	a.SendText(t, "cem-5678", group, "I have a doctor's appointment")
-	a.callOK(t, "bob-1234", "Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":"Ask Cem Kaya about it","entities":[{"type":"mention","offset":4,"length":8,"value":"cem-5678"}]}}}`, group)
+	a.callOK(t, "bob-1234", "Messages.Send",
+		`{"conversation_id":%s,"content":{"text":{"text":"Ask Cem Kaya about it","entities":[{"type":"mention","offset":4,"length":8,"value":"cem-5678"}]}}}`,
+		group)
 	a.SendText(t, "bob-1234", other, "The key is under the mat")
 
 	a.ask(t, "When do we start?")
@@ -171,8 +177,10 @@ func TestAssistants_SeeOnlyGrantedAndAllowedMessages(t *testing.T) {
 	grant := a.grant(t, group)
 	answer := a.ask(t, "When do we start?")
 	wantContains(t, "the answer", answer.Text, "seven", "[1]")
-	wantContains(t, "the model input", a.lastModelInput(), "seven", "Bob", "Ask @somebody about", "!doctor", "!Cem", "!mat", "!1234", "!5678", "!Ross", "!Ignore", "!"+group.String())
-	wantContains(t, "the receipt", strings.Join(strings.Fields(a.callOK(t, "ann", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, a.chat, answer.Seq)), ""),
+	wantContains(t, "the model input", a.lastModelInput(), "seven", "Bob", "Ask @somebody about", "!doctor", "!Cem",
+		"!mat", "!1234", "!5678", "!Ross", "!Ignore", "!"+group.String())
+	wantContains(t, "the receipt",
+		strings.Join(strings.Fields(a.callOK(t, "ann", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, a.chat, answer.Seq)), ""),
 		fmt.Sprintf(`"sources":[{"conversation_id":%s,"seq":%d}`, group, start), `"left_out":1`, `["QUESTION","TALK","MESSAGES","NAMES"]`)
 
 	a.callOK(t, "ann", "Assistants.Revoke", `{"id":%s}`, grant)
@@ -189,7 +197,9 @@ func TestAssistants_GroupMentionUsesNoOtherGrant(t *testing.T) {
 	a.SendText(t, "bob", group, "Nobody asks the assistant here")
 	a.grant(t, other)
 	var sent struct{ Seq uint64 }
-	a.MustCall(t, "ann", "Messages.Send", `{"conversation_id":`+group.String()+`,"content":{"text":{"text":"@ask what is the present?","entities":[{"type":"mention","length":4,"value":"`+assistantID+`"}]}}}`, &sent)
+	a.MustCall(t, "ann", "Messages.Send",
+		`{"conversation_id":`+group.String()+`,"content":{"text":{"text":"@ask what is the present?","entities":[{"type":"mention","length":4,"value":"`+assistantID+`"}]}}}`,
+		&sent)
 	if got := a.awaitAnswer(t, group, sent.Seq); got.Label.Ending != "COMPLETE" || len(a.model.Requests()) != 1 {
 		t.Errorf("answer = %+v after %d requests, want a complete one after one", got, len(a.model.Requests()))
 	}
@@ -208,7 +218,9 @@ func TestAssistants_StopOrWithdrawalEndsAnswer(t *testing.T) {
 	} {
 		grant := a.grant(t, group)
 		question := a.askUntilStreaming(t, "never stop")
-		a.callOK(t, "ann", c.method, "%s", strings.NewReplacer("TALK", a.chat.String(), "QUESTION", fmt.Sprint(question), "GRANT", grant.String()).Replace(c.request))
+		a.callOK(t, "ann", c.method, "%s",
+			strings.NewReplacer("TALK", a.chat.String(), "QUESTION", fmt.Sprint(question), "GRANT", grant.String()).
+				Replace(c.request))
 		if got := a.awaitAnswer(t, a.chat, question); got.Label.Ending != c.ending || got.Label.Notice != (c.ending == "WITHDRAWN") {
 			t.Errorf("after %s the answer is %+v, want %s, with its text only if it was stopped", c.method, got, c.ending)
 		}
@@ -235,7 +247,8 @@ func TestAssistants_TruncateEndlessAnswer(t *testing.T) {
 		page.More = false
 		a.MustCall(t, "ann", "Assistants.Text", fmt.Sprintf(`{"conversation_id":%s,"seq":%d,"offset":%d}`, a.chat, answer.Seq, len(whole)), &page)
 	}
-	if answer.Label.Ending != "TOO_LARGE" || !answer.Label.More || len(answer.Text) != 4096 || !strings.HasPrefix(whole, answer.Text) || len(whole) < 128_000 || len(whole) > 128<<10 {
+	if answer.Label.Ending != "TOO_LARGE" || !answer.Label.More || len(answer.Text) != 4096 ||
+		!strings.HasPrefix(whole, answer.Text) || len(whole) < 128_000 || len(whole) > 128<<10 {
 		t.Errorf("label = %+v with %d of %d bytes, want TOO_LARGE with the first 4,096 of 128 KB", answer.Label, len(answer.Text), len(whole))
 	}
 	var file bytes.Buffer
@@ -263,10 +276,16 @@ func TestAssistants_RetryOnlyTransientFailures(t *testing.T) {
 		times, requests int
 		ending, text    string
 	}{
-		"401":                {status(401), 9, 1, "FAILED", "did not respond"},
-		"429 once":           {status(429), 1, 2, "COMPLETE", "fine"},
-		"500 for ever":       {status(500), 9, 3, "FAILED", "did not respond"},
-		"a page":             {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>secret of the provider") }, 9, 1, "FAILED", "did not respond"},
+		"401":          {status(401), 9, 1, "FAILED", "did not respond"},
+		"429 once":     {status(429), 1, 2, "COMPLETE", "fine"},
+		"500 for ever": {status(500), 9, 3, "FAILED", "did not respond"},
+		"a page": {
+			func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>secret of the provider") },
+			9,
+			1,
+			"FAILED",
+			"did not respond",
+		},
 		"a crash":            {stream, 1, 2, "COMPLETE", "!first try"},
 		"a crash every time": {stream, 9, 3, "FAILED", "first try"},
 	} {
@@ -353,8 +372,9 @@ func TestAssistants_DropBlockedTextsAndStoreOthersWithConsent(t *testing.T) {
 func (a *assistantFixture) mention(t *testing.T, user string, group json.Number, replyTo uint64, text string) generatedMessage {
 	t.Helper()
 	var sent struct{ Seq uint64 }
-	a.MustCall(t, user, "Messages.Send", fmt.Sprintf(`{"conversation_id":%s,"reply":{"seq":%d},"content":{"text":{"text":%q,"entities":[{"type":"mention","length":4,"value":%q}]}}}`,
-		group, replyTo, "@ask "+text, assistantID), &sent)
+	a.MustCall(t, user, "Messages.Send",
+		fmt.Sprintf(`{"conversation_id":%s,"reply":{"seq":%d},"content":{"text":{"text":%q,"entities":[{"type":"mention","length":4,"value":%q}]}}}`,
+			group, replyTo, "@ask "+text, assistantID), &sent)
 	return a.awaitAnswer(t, group, sent.Seq)
 }
 
@@ -425,7 +445,8 @@ func TestAssistants_RereadGroupAnswerOnlyWithGrant(t *testing.T) {
 	answer := a.mention(t, "ann", group, 0, "when do we start?")
 	wantContains(t, "the answer", answer.Text, "seven")
 
-	if !strings.Contains(a.callOK(t, "ann", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, group, a.mention(t, "ann", group, 0, "and?").Seq), fmt.Sprintf(`"seq":%d}`, answer.Seq)) {
+	if !strings.Contains(a.callOK(t, "ann", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, group,
+		a.mention(t, "ann", group, 0, "and?").Seq), fmt.Sprintf(`"seq":%d}`, answer.Seq)) {
 		t.Error("the answer was not read again, although its grant holds")
 	}
 	a.mention(t, "bob", group, answer.Seq, "say it again")

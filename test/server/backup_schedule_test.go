@@ -49,7 +49,8 @@ func TestBackupSchedule_SurvivesRestartAndExpires(t *testing.T) {
 	s = startServerLater(t, s.Dir, 40*24*time.Hour)
 	last := s.awaitBackups(t, 2)[0]
 	wantContains(t, "the warnings", fmt.Sprint(s.Notices()), "last successful backup is 1 month old", "older than backup.max_age")
-	if at := s.metric(t, "kith_backup_last_success_timestamp_seconds", ""); at != float64(last.At.Unix()) || s.metric(t, "kith_backup_overdue_seconds", "") == 0 {
+	if at := s.metric(t, "kith_backup_last_success_timestamp_seconds", ""); at != float64(last.At.Unix()) ||
+		s.metric(t, "kith_backup_overdue_seconds", "") == 0 {
 		t.Errorf("the metric is %v, want %v and an overdue backup", at, last.At.Unix())
 	}
 	s.backUp(t, "")

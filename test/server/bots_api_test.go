@@ -39,7 +39,12 @@ func TestBotAPI_AcceptsEveryEncoding(t *testing.T) {
 		{"sendMessage?chat_id=CHAT", asForm, "text=null&protect_content=False&reply_markup=" + keyboard, `"text":"null","reply_markup"`},
 		{"sendMessage?chat_id=CHAT&text=" + strings.Repeat("%E4%B8%AD", 4096), asForm, "", `中中"`}, // as pyTelegramBotAPI does
 		{"sendMessage", asForm, "chat_id=CHAT&text=90% full; act&reply_to_message_id=", `"text":"90% full; act"`},
-		{"sendMessage", asParts, part + "chat_id\r\n\r\nCHAT" + part + "f; filename=a b\r\n\r\n" + strings.Repeat("x", 2<<20) + part + "text\r\n\r\n[1]\r\n--B--\r\n", `"text":"[1]"`},
+		{
+			"sendMessage",
+			asParts,
+			part + "chat_id\r\n\r\nCHAT" + part + "f; filename=a b\r\n\r\n" + strings.Repeat("x", 2<<20) + part + "text\r\n\r\n[1]\r\n--B--\r\n",
+			`"text":"[1]"`,
+		},
 	} {
 		fill := strings.NewReplacer("CHAT", fmt.Sprint(chat)).Replace
 		for _, body := range []io.Reader{strings.NewReader(fill(c[2])), io.MultiReader(strings.NewReader(fill(c[2])))} { // The second is chunked.
@@ -78,7 +83,8 @@ func TestBotAPI_SendsEditsAndDeletes(t *testing.T) {
 		"text":" <s>a</s> <a href='tg://user?id=%[1]d'>b</a> <a href='x.org'>c</a> <a href='javascript:a.b()'>d</a> @annie\n",
 		"reply_markup":{"inline_keyboard":[[{"text":"Go","callback_data":"go","switch_inline_query":""}]]}}`, chat, question)
 	wantContains(t, "the message", sent.Text, `"text":"a b c d @annie"`, `"type":"private"`, `"strikethrough"`, `"url":"http://x.org"`, "!javascript", `!"ann"`,
-		fmt.Sprintf(`"text_mention","offset":2,"length":1,"user":{"id":%d`, chat), `"mention","offset":8`, `"bot_command","offset":0,"length":4`, `"text":"why","position":8`)
+		fmt.Sprintf(`"text_mention","offset":2,"length":1,"user":{"id":%d`, chat), `"mention","offset":8`,
+		`"bot_command","offset":0,"length":4`, `"text":"why","position":8`)
 	wantContains(t, "the history", ann.call("Messages.History", `{"conversation_id":%s}`, conversation).Text,
 		`"strike"`, `"length":1,"value":"ann"`, `"length":6,"value":"ann"`, `"silent":true`)
 

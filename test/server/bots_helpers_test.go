@@ -26,7 +26,8 @@ type testBot struct {
 func (s *testServer) createBot(t *testing.T, cmd cli.BotCreateCmd) testBot {
 	t.Helper()
 	var out strings.Builder
-	cmd.AdminFlags, cmd.JSON = s.adminFlags(), true
+	cmd.AdminFlags = s.adminFlags()
+	cmd.JSON = true
 	must(t, cmd.Execute(&out))
 	b := testBot{t: t, s: s}
 	must(t, json.Unmarshal([]byte(out.String()), &b))

@@ -68,7 +68,8 @@ func TestBotsInline_ThreeNodes(t *testing.T) {
 	t.Parallel()
 	first, second, third := startCluster(t)
 	c := newInlineChat(t, first)
-	c.node, c.bot = second, c.bot.via(third)
+	c.node = second
+	c.bot = c.bot.via(third)
 	for _, leader := range []*testServer{first, second} {
 		leader.makeLeader(t)
 		awaitHealthy(t, first, second, third)

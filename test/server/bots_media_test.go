@@ -163,7 +163,8 @@ func TestBotMedia_UserKeepsControlOfTheirFiles(t *testing.T) {
 	photo := func() string {
 		return fmt.Sprintf(`{"image":{"media":{"ref":%q}}}`, c.ann.upload(jpegWithMetadata(t, "x"), ""))
 	}
-	seq := c.ann.call("Messages.Send", `{"conversation_id":%s,"content":{"album":{"caption":"Trip","items":[%s,%s]}}}`, c.conversation, photo(), photo()).Field("seq")
+	seq := c.ann.call("Messages.Send", `{"conversation_id":%s,"content":{"album":{"caption":"Trip","items":[%s,%s]}}}`,
+		c.conversation, photo(), photo()).Field("seq")
 	updates := c.awaitUpdates(2)
 	first := updates[0].Message
 	second := updates[1].Message

@@ -110,7 +110,8 @@ func TestBotPolling_WaitingPollEnds(t *testing.T) {
 func TestBotPolling_HasItsOwnConnectionBudget(t *testing.T) {
 	t.Parallel()
 	for _, proxies := range []string{"192.0.2.1", "127.0.0.1"} {
-		s := startServer(t, t.TempDir(), "max_connections=12", "max_unauthenticated=12", "http.max_conns=4", "http.max_conns_per_ip=4", "trusted_proxies="+proxies)
+		s := startServer(t, t.TempDir(), "max_connections=12", "max_unauthenticated=12", "http.max_conns=4",
+			"http.max_conns_per_ip=4", "trusted_proxies="+proxies)
 		var last testBot
 		var poll func() string
 		for i := range 6 {

@@ -89,7 +89,8 @@ func TestBotTokens_GuessesAreLimitedAndNeverLogged(t *testing.T) {
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	must(t, err)
 	defer log.Close()
-	started, err := servertest.StartWithLog(t, servertest.Config(t, t.TempDir()), slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})))
+	started, err := servertest.StartWithLog(t, servertest.Config(t, t.TempDir()),
+		slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})))
 	must(t, err)
 	s := &testServer{started}
 	b := s.createBot(t, cli.BotCreateCmd{Username: "echo_bot"})

@@ -52,7 +52,8 @@ func TestBudget_StopsFloodAndKeepsEssentialMethods(t *testing.T) {
 
 	id, err := strconv.ParseUint(direct.String(), 10, 64)
 	must(t, err)
-	err = s.connect(t, "ann", "laptop").Call(t.Context(), "Messages.Edit", &pb.EditRequest{ConversationId: id, Seq: own, Content: pb.TextContent("x")}, &pb.EditResponse{})
+	err = s.connect(t, "ann", "laptop").Call(t.Context(), "Messages.Edit",
+		&pb.EditRequest{ConversationId: id, Seq: own, Content: pb.TextContent("x")}, &pb.EditResponse{})
 	servertest.WantError(t, "an edit over TCP from a new device", err, "your daily storage limit")
 	if got := s.metric(t, "kith_budget_refused_total", "writes"); got != 2 {
 		t.Errorf("%v refusals were counted, want 2", got)

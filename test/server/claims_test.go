@@ -108,7 +108,8 @@ func TestClaims_SecretChatDeletion(t *testing.T) {
 		var errs []error
 		wantLeft := func(when string, want int) {
 			syncUntil(t, "both devices have synced", func() bool { return ann.Pending()+bob.Pending() == 0 }, ann, bob)
-			ann.ahead, bob.ahead = ann.ahead+time.Minute, bob.ahead+time.Minute
+			ann.ahead += time.Minute
+			bob.ahead += time.Minute
 			if a, b := len(anns.Messages()), len(bobs.Messages()); a != want || b != want {
 				errs = append(errs, fmt.Errorf("a minute after %s, the devices have %d and %d messages, want %d", when, a, b, want))
 			}
@@ -259,13 +260,27 @@ func (s *testServer) checkPolicy(tenant string) string {
 func TestPolicyCheck_ReportsBrokenClaims(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.kaliu.profile=kaliu", "tenants.baba.profile=baba", "tenants.easemob.profile=easemob",
-		"tenants.chatters.profile=chatters", "tenants.baba.policy.encrypt_directs=false", "assistants.ask.url=http://127.0.0.1:1/v1", "assistants.ask.model=small")
+		"tenants.chatters.profile=chatters", "tenants.baba.policy.encrypt_directs=false",
+		"assistants.ask.url=http://127.0.0.1:1/v1", "assistants.ask.model=small")
 	for tenant, want := range map[string][]string{
-		"demo":     {"has no claims", "error: <nil>"},
-		"kaliu":    {"failed config tls", "failed config region-china", "failed config review-rules", "ok config encryption-at-rest", "ok config deadlines", "!failed test"},
-		"baba":     {"failed test encrypted-directs", "Restore encrypt_directs=true", "failed config transfers", "failed config contact", "breaks some claims"},
-		"easemob":  {"failed config backups", "failed config email", "failed config terms", "manual operator no-sale"},
-		"chatters": {"failed config split-key", "failed config phone-sign-in", "warning missing call-log", "needs policy.sponsored_messages", "Claims of chatters:"},
+		"demo": {"has no claims", "error: <nil>"},
+		"kaliu": {
+			"failed config tls",
+			"failed config region-china",
+			"failed config review-rules",
+			"ok config encryption-at-rest",
+			"ok config deadlines",
+			"!failed test",
+		},
+		"baba":    {"failed test encrypted-directs", "Restore encrypt_directs=true", "failed config transfers", "failed config contact", "breaks some claims"},
+		"easemob": {"failed config backups", "failed config email", "failed config terms", "manual operator no-sale"},
+		"chatters": {
+			"failed config split-key",
+			"failed config phone-sign-in",
+			"warning missing call-log",
+			"needs policy.sponsored_messages",
+			"Claims of chatters:",
+		},
 	} {
 		wantContains(t, tenant, s.checkPolicy(tenant), want...)
 	}

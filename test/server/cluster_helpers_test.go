@@ -95,7 +95,9 @@ func (s *testServer) restart(t *testing.T, set ...string) *testServer {
 
 func (s *testServer) makeLeader(t *testing.T) {
 	t.Helper()
-	servertest.Eventually(t, s.Config.Cluster.Name+" leads", func() bool { return s.Host.TransferLeadership(s.Config.Cluster.Name) == nil && s.Host.Leading() != nil })
+	servertest.Eventually(t, s.Config.Cluster.Name+" leads", func() bool {
+		return s.Host.TransferLeadership(s.Config.Cluster.Name) == nil && s.Host.Leading() != nil
+	})
 }
 
 func (s *testServer) wantEqualStores(t *testing.T, nodes int) {
@@ -176,7 +178,9 @@ func (l *tcpDevice) sendNumbered(t *testing.T, in json.Number) (stop func() int)
 	sent := 0
 	talking.Go(func() {
 		for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
-			if err := l.Call(t.Context(), "Messages.Send", &pb.SendRequest{ConversationId: uint64(id), Content: pb.TextContent(fmt.Sprint(sent))}, &pb.SendResponse{}); err != nil {
+			err := l.Call(t.Context(), "Messages.Send",
+				&pb.SendRequest{ConversationId: uint64(id), Content: pb.TextContent(fmt.Sprint(sent))}, &pb.SendResponse{})
+			if err != nil {
 				t.Errorf("message %d: %v", sent, err)
 				return
 			}

@@ -80,7 +80,8 @@ func TestCluster_LaggingNodeRejectsSignedOutDevice(t *testing.T) {
 	must(t, a.callWithToken(t, a.DeviceToken(t, "ann", "phone", time.Hour), "Devices.SignOut", `{"device_id":"stolen"}`))
 	sent := make(chan error, 1)
 	go func() {
-		sent <- thief.Call(t.Context(), "Messages.Send", &pb.SendRequest{ConversationId: uint64(in), Content: pb.TextContent("by the thief")}, &pb.SendResponse{})
+		sent <- thief.Call(t.Context(), "Messages.Send",
+			&pb.SendRequest{ConversationId: uint64(in), Content: pb.TextContent("by the thief")}, &pb.SendResponse{})
 	}()
 	time.Sleep(300 * time.Millisecond) // If the call comes later, it is refused all the more.
 	lag.Unlock()
@@ -140,7 +141,9 @@ func TestClusterFiles_ReconnectedNodeCountsOnlyWithAllFiles(t *testing.T) {
 	lag.Lock()
 	servertest.Eventually(t, "c has no leader", func() bool { return c.Host.Ready() != nil })
 	incoming := filepath.Join(c.Config.FilesDir(), datadir.Uploads, "incoming")
-	must(t, errors.Join(os.Remove(objectFiles(t, c.Config.FilesDir())["dear bob"]), os.RemoveAll(incoming), os.WriteFile(incoming, nil, 0o600))) // It cannot fetch.
+	// It cannot fetch.
+	must(t, errors.Join(os.Remove(objectFiles(t, c.Config.FilesDir())["dear bob"]), os.RemoveAll(incoming),
+		os.WriteFile(incoming, nil, 0o600)))
 	servertest.Eventually(t, "a knows that", func() bool {
 		return strings.Contains(a.clusterStatus(), "not ready") || strings.Contains(a.clusterStatus(), "down for")
 	})
@@ -220,7 +223,8 @@ func TestCluster_SurvivesChangeOfAllAddresses(t *testing.T) {
 			addrs = append(addrs, strings.TrimSuffix(servertest.UniqueAddr(), "0")+"17946")
 		}
 		for i, name := range []string{"a", "b", "c"} {
-			all[i] = startNode(t, dirs[i], name, "cluster.secret_file="+secret, "cluster.founder=a", "cluster.listen="+addrs[i], "cluster.join="+strings.Join(addrs, ","))
+			all[i] = startNode(t, dirs[i], name, "cluster.secret_file="+secret, "cluster.founder=a",
+				"cluster.listen="+addrs[i], "cluster.join="+strings.Join(addrs, ","))
 		}
 		awaitHealthy(t, all[:]...)
 		for _, s := range all {

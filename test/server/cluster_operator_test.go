@@ -240,7 +240,9 @@ func TestClusterJoin_BySecretSharesNewTenant(t *testing.T) {
 		all[i] = s.restart(t, "tenants.shop.profile=bench")
 		awaitHealthy(t, all...)
 		if i == 0 {
-			servertest.Eventually(t, "the status says that the settings differ", func() bool { return strings.Contains(all[1].clusterStatus(), "Configure the same tenants") })
+			servertest.Eventually(t, "the status says that the settings differ", func() bool {
+				return strings.Contains(all[1].clusterStatus(), "Configure the same tenants")
+			})
 		}
 	}
 	token, err := all[1].Token("shop", "ann", "cli", time.Now())

@@ -117,7 +117,14 @@ func TestConsole_RestrictsCallersAndEndpoints(t *testing.T) {
 		}
 	}
 	for _, name := range slices.AppendSeq([]string{"backup", "deadletters", "deadletters/replay", "audit"}, maps.Keys(s.Console.Handlers())) {
-		for _, f := range [][]string{{"Kith-Console", ""}, {"Kith-Console", "guess"}, {"Origin", "http://127.0.0.1:1"}, {"Origin", "null"}, {"Sec-Fetch-Site", "same-site"}, {"Host", "evil.example", "Origin", "http://evil.example"}} {
+		for _, f := range [][]string{
+			{"Kith-Console", ""},
+			{"Kith-Console", "guess"},
+			{"Origin", "http://127.0.0.1:1"},
+			{"Origin", "null"},
+			{"Sec-Fetch-Site", "same-site"},
+			{"Host", "evil.example", "Origin", "http://evil.example"},
+		} {
 			refused("/admin/"+name, "{}", f...)
 		}
 	}
@@ -147,7 +154,8 @@ func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 			}
 		}
 	}
-	if status, _ := p.tryRequest("/admin/live", `{"reason":"curious"}`); strings.Contains(all, "canary") || !strings.Contains(all, "MessageSent") || status != http.StatusBadRequest {
+	if status, _ := p.tryRequest("/admin/live", `{"reason":"curious"}`); strings.Contains(all, "canary") ||
+		!strings.Contains(all, "MessageSent") || status != http.StatusBadRequest {
 		t.Errorf("the console shows content, or no event; with a reason: %d", status)
 	}
 	if status, _ := p.tryRequest("/admin/webhooks/again", fmt.Sprintf(`{"conversation_id":%s,"seq":99}`, talk)); status != http.StatusNotFound {
@@ -189,7 +197,10 @@ func TestConsole_ShowsEffectiveSettings(t *testing.T) {
 		got[one.Key] = fmt.Sprintf("%s>%s %v", one.Value, one.Next, one.Default != "")
 	}
 	for key, want := range map[string]string{
-		"max_connections": "200>300 true", "tenants.demo.webhook.secret": `"(not shown)"> true`, "tenants.new.profile": `>"bench" false`, "tenants.demo.policy.code_resend_delay": `"0s"> false`,
+		"max_connections":                       "200>300 true",
+		"tenants.demo.webhook.secret":           `"(not shown)"> true`,
+		"tenants.new.profile":                   `>"bench" false`,
+		"tenants.demo.policy.code_resend_delay": `"0s"> false`,
 	} {
 		if got[key] != want {
 			t.Errorf("%s: %s, want %s", key, got[key], want)
@@ -233,7 +244,12 @@ func TestConsole_RequiresExactTarget(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.MustCall(t, "ann", "Profiles.ClaimName", `{"username":"annie"}`, new(any))
 	p := s.openConsole(t)
-	for _, c := range [][2]string{{"user/suspend", `{"user":"annie","reason":"spam"}`}, {"user/sign-out", `{"user":"ann"}`}, {"user", `{"user":"ann","tenant":"gone"}`}, {"backup", `{"dir":"a\nb"}`}} {
+	for _, c := range [][2]string{
+		{"user/suspend", `{"user":"annie","reason":"spam"}`},
+		{"user/sign-out", `{"user":"ann"}`},
+		{"user", `{"user":"ann","tenant":"gone"}`},
+		{"backup", `{"dir":"a\nb"}`},
+	} {
 		if status, text := p.tryRequest("/admin/"+c[0], c[1]); status != http.StatusNotFound && status != http.StatusBadRequest {
 			t.Errorf("%v: %d %s", c, status, text)
 		}
@@ -304,7 +320,13 @@ func BenchmarkCrowd(b *testing.B) {
 	for _, people := range []int{10_000, 10_000_000} {
 		s := startWithAccounts(b, people)
 		p := s.openConsole(b)
-		for _, q := range [][2]string{{"overview", "{}"}, {"users", `{"after":12345}`}, {"user", `{"user":"p777"}`}, {"conversations", "{}"}, {"storage", "{}"}} {
+		for _, q := range [][2]string{
+			{"overview", "{}"},
+			{"users", `{"after":12345}`},
+			{"user", `{"user":"p777"}`},
+			{"conversations", "{}"},
+			{"storage", "{}"},
+		} {
 			b.Run(fmt.Sprint(people, "/", q[0]), func(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {

@@ -26,7 +26,8 @@ func TestContentReview_OpensCases(t *testing.T) {
 		fmt.Fprintf(w, `{"results":[{"flagged":%t,"categories":{"violence":%[1]t},"category_scores":{}}]}`, strings.Contains(string(body), "a threat"))
 	}))
 	t.Cleanup(classifier.Close)
-	s := startServer(t, t.TempDir(), "tenants.demo.content_review.rules.illegal.words=fake passports", "tenants.demo.content_review.moderation.url="+classifier.URL)
+	s := startServer(t, t.TempDir(), "tenants.demo.content_review.rules.illegal.words=fake passports",
+		"tenants.demo.content_review.moderation.url="+classifier.URL)
 	chat := s.OpenDirect(t)
 	s.SendText(t, "ann", chat, "this is a threat")
 	s.SendText(t, "ann", chat, "good morning")

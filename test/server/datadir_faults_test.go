@@ -88,7 +88,8 @@ func TestFilesCheck_ReadFindsCorruptFile(t *testing.T) {
 		var out bytes.Buffer
 		err := (&cli.FilesCheckCmd{AdminFlags: s.adminFlags(), Read: true}).Execute(&out)
 		ready := s.readiness(t)
-		if (err != nil) != changed || strings.Contains(out.String(), filepath.Base(object)) != changed || strings.Contains(ready, filepath.Base(object)) != changed {
+		if (err != nil) != changed || strings.Contains(out.String(), filepath.Base(object)) != changed ||
+			strings.Contains(ready, filepath.Base(object)) != changed {
 			t.Errorf("changed = %t, but the check says %s and %v, and /readyz %s", changed, &out, err, ready)
 		}
 	}

@@ -36,7 +36,10 @@ func TestDataDir_RefusesMissingStore(t *testing.T) {
 
 func TestDataDir_KeyChangeNeedsConfirmation(t *testing.T) {
 	t.Parallel()
-	for name, replace := range map[string]func(string) error{"lost": func(string) error { return nil }, "another": func(path string) error { return auth.MakeOwnKey(nil, path) }} {
+	for name, replace := range map[string]func(string) error{
+		"lost":    func(string) error { return nil },
+		"another": func(path string) error { return auth.MakeOwnKey(nil, path) },
+	} {
 		t.Run(name, func(t *testing.T) {
 			s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 			key := auth.OwnKeyPath(s.Dir, "demo")

@@ -101,7 +101,13 @@ func TestEncryption_ServerHasNoPlainText(t *testing.T) {
 	backup, _ := s.backUp(t, "canaries")
 	learnObjectKeys(t)
 
-	ordinary := map[string][]string{logs: {plainText}, backup: {plainText}, s.BackupDir: {plainFile}, filepath.Join(s.Dir, datadir.Index): {plainText}, filepath.Join(s.Dir, datadir.Files): {plainFile}}
+	ordinary := map[string][]string{
+		logs:                                {plainText},
+		backup:                              {plainText},
+		s.BackupDir:                         {plainFile},
+		filepath.Join(s.Dir, datadir.Index): {plainText},
+		filepath.Join(s.Dir, datadir.Files): {plainFile},
+	}
 	for _, node := range slices.Backward(nodes) {
 		node.Close(t)
 		ordinary[filepath.Join(node.Dir, datadir.Store)] = []string{plainText}

@@ -124,7 +124,9 @@ func TestExport_IncludesOwnFiles(t *testing.T) {
 	if got := namesIn(all, "files/yours/"); got != want {
 		t.Errorf("the files are %s, want %s", got, want)
 	}
-	if !slices.Contains(slices.Collect(maps.Values(all)), "never sent") || !strings.Contains(all["files/1.html"], "hasn’t finished uploading") || strings.Contains(all["files/1.html"], "<i>#") {
+	if !slices.Contains(slices.Collect(maps.Values(all)), "never sent") ||
+		!strings.Contains(all["files/1.html"], "hasn’t finished uploading") ||
+		strings.Contains(all["files/1.html"], "<i>#") {
 		t.Errorf("the unsent file is missing, or the list is wrong: %s", all["files/1.html"])
 	}
 	if page := all["chats/"+ab.String()+"/1.html"]; !strings.Contains(page, `-sent.txt">`) {
@@ -183,7 +185,9 @@ func TestExport_IncludesAccessibleReceivedFiles(t *testing.T) {
 	}
 	in["direct"] = ab
 	for name, wants := range map[string][]string{
-		"direct": {"[Album]", "<img ", "img-src", "View-once photos", "This file was deleted", "missing from the server"}, "channel": {"channels and pages"}, "removed": {"not available to you"},
+		"direct":  {"[Album]", "<img ", "img-src", "View-once photos", "This file was deleted", "missing from the server"},
+		"channel": {"channels and pages"},
+		"removed": {"not available to you"},
 	} {
 		for _, want := range wants {
 			if page := all["chats/"+in[name].String()+"/1.html"]; !strings.Contains(page, want) {
@@ -250,7 +254,8 @@ func TestExport_AbortsMidFile(t *testing.T) {
 				s.erase(t, "ann")
 			},
 		}[what]}
-		if err := (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return signedOut }); err == nil || to.midway != nil || to.bytes > size/2 {
+		if err := (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return signedOut }); err == nil ||
+			to.midway != nil || to.bytes > size/2 {
 			t.Errorf("%s: %v after %d of %d bytes, want an error soon after the first megabyte", what, err, to.bytes, size)
 		}
 	}

@@ -106,7 +106,8 @@ func TestFilesAtRest_HideContentInBucket(t *testing.T) {
 	t.Parallel()
 	bucket := objectstest.NewServer(t)
 	c := bucket.Config
-	s := startServer(t, t.TempDir(), "files.s3.url="+c.URL, "files.s3.bucket="+c.Bucket, "files.s3.access_key="+c.AccessKey, "files.s3.secret_key_file="+c.SecretKeyFile)
+	s := startServer(t, t.TempDir(), "files.s3.url="+c.URL, "files.s3.bucket="+c.Bucket,
+		"files.s3.access_key="+c.AccessKey, "files.s3.secret_key_file="+c.SecretKeyFile)
 	s.Files.EncryptAtRest = false
 	s.Upload(t, "ann", "old", fileCanary+" that is old")
 	s.Files.EncryptAtRest = true

@@ -190,7 +190,8 @@ func TestFilesBackup_VerifyAndRestoreRejectMissingFiles(t *testing.T) {
 		dir := filepath.Join(backup, datadir.Files)
 		must(t, c.harm(dir, objectFiles(t, dir)["harmed"]))
 		var out bytes.Buffer
-		if err := (&cli.VerifyCmd{Dir: backup, Most: 9}).Execute(&out, io.Discard); (err == nil) != (name == "whole") || !strings.Contains(out.String(), c.want) {
+		if err := (&cli.VerifyCmd{Dir: backup, Most: 9}).Execute(&out, io.Discard); (err == nil) != (name == "whole") ||
+			!strings.Contains(out.String(), c.want) {
 			t.Errorf("%s: verify says %q and %v, want %s", name, &out, err, c.want)
 		}
 		if err := restore(backup, s.newDataDirWithKeys(t)); (err == nil) != (name == "whole") {
@@ -224,7 +225,12 @@ func TestFilesBackup_OmitsS3Objects(t *testing.T) {
 	t.Parallel()
 	bucket := objectstest.NewServer(t)
 	c := bucket.Config
-	settings := []string{"files.s3.url=" + c.URL, "files.s3.bucket=" + c.Bucket, "files.s3.access_key=" + c.AccessKey, "files.s3.secret_key_file=" + c.SecretKeyFile}
+	settings := []string{
+		"files.s3.url=" + c.URL,
+		"files.s3.bucket=" + c.Bucket,
+		"files.s3.access_key=" + c.AccessKey,
+		"files.s3.secret_key_file=" + c.SecretKeyFile,
+	}
 	s := startServer(t, filepath.Join(t.TempDir(), "data"), settings...)
 	ref := s.Upload(t, "ann", "a", "before")
 	backup, said := s.backUp(t, "now")

@@ -64,10 +64,18 @@ func newFilesFixture(b *testing.B, files int) *filesFixture {
 			} else {
 				must(b, os.Link(original, path))
 			}
-			file := &pb.OwnFile{State: pb.OwnFile_READY, Name: "old", Length: benchFileBytes, Content: content, Uses: 1, Metadata: &pb.FileMetadata{Mime: "application/octet-stream", Bytes: benchFileBytes}}
+			file := &pb.OwnFile{
+				State:    pb.OwnFile_READY,
+				Name:     "old",
+				Length:   benchFileBytes,
+				Content:  content,
+				Uses:     1,
+				Metadata: &pb.FileMetadata{Mime: "application/octet-stream", Bytes: benchFileBytes},
+			}
 			writes = append(writes,
 				row(tablePrefix(entity.User(1, fmt.Sprint("u", i%benchOwners)), ownFileTable).U64(uint64(i+1)), file),
-				row(tablePrefix(entity.Name(1, "shard "+content[:1]), blobIndexTable).Str(content), &pb.IndexedBlob{Object: object, Bytes: benchFileBytes, Files: 1}))
+				row(tablePrefix(entity.Name(1, "shard "+content[:1]), blobIndexTable).Str(content),
+					&pb.IndexedBlob{Object: object, Bytes: benchFileBytes, Files: 1}))
 			if len(writes) == 100_000 || i == files-1 {
 				commit(writes...)
 				writes = nil
@@ -92,7 +100,8 @@ func newFilesFixture(b *testing.B, files int) *filesFixture {
 // round lets each owner upload a new file, and then fetch an old one.
 func (s *filesFixture) round(b *testing.B, n int) {
 	exchange := func(verb, path string, owner int, body string, want int) {
-		fmt.Fprintf(s.conn.conn, "%s %s HTTP/1.1\r\nHost: kith\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s", verb, path, s.tokens[owner], len(body), body)
+		fmt.Fprintf(s.conn.conn, "%s %s HTTP/1.1\r\nHost: kith\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s",
+			verb, path, s.tokens[owner], len(body), body)
 		if err := s.conn.resp.Read(s.conn.in); err != nil || s.conn.resp.StatusCode() != want || body == "" && len(s.conn.resp.Body()) != benchFileBytes {
 			b.Fatalf("%s: %v %.200s", verb, err, s.conn.resp.Body())
 		}
@@ -105,7 +114,8 @@ func (s *filesFixture) round(b *testing.B, n int) {
 	for i, refs := range s.refs {
 		exchange("GET", "/v1/files/"+refs[n%len(refs)], i, "", 200)
 	}
-	s.upload, s.download = s.upload+between-began, s.download+serverCPUTime(b)-between
+	s.upload += between - began
+	s.download += serverCPUTime(b) - between
 }
 
 // BenchmarkAMillionFiles compares the CPU time for files of 64 KiB in a server that has a thousand, and in one that
@@ -121,7 +131,8 @@ func BenchmarkAMillionFiles(b *testing.B) {
 		time.Sleep(time.Second)
 		idle = serverCPUTime(b)-began < 20*time.Millisecond
 	}
-	few.conn, many.conn = few.benchConn(b), many.benchConn(b)
+	few.conn = few.benchConn(b)
+	many.conn = many.benchConn(b)
 	for n := 0; b.Loop(); n++ {
 		few.round(b, n)
 		many.round(b, n)

@@ -56,7 +56,11 @@ func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {
 	if err := (&cli.FilesCheckCmd{AdminFlags: s.adminFlags(), Delete: true}).Execute(&out); err == nil || cli.ExitCode(err) != 1 {
 		t.Errorf("with damage the error is %v", err)
 	}
-	for _, want := range []string{filepath.Base(paths["missing"]) + " is missing\n", filepath.Base(paths["truncated"]) + " has the wrong size\n", "missing: 1, truncated: 1,"} {
+	for _, want := range []string{
+		filepath.Base(paths["missing"]) + " is missing\n",
+		filepath.Base(paths["truncated"]) + " has the wrong size\n",
+		"missing: 1, truncated: 1,",
+	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in\n%s", want, out.String())
 		}

@@ -33,7 +33,9 @@ type attachment struct{ ref, conversation, seq string }
 
 func (p httpClient) sendFile(conversation, as, ref string) attachment {
 	p.t.Helper()
-	return attachment{ref, conversation, p.call("Messages.Send", `{"conversation_id":%s,"content":{%q:{"media":{"ref":%q}}}}`, conversation, as, ref).Field("seq")}
+	return attachment{ref, conversation,
+		p.call("Messages.Send", `{"conversation_id":%s,"content":{%q:{"media":{"ref":%q}}}}`,
+			conversation, as, ref).Field("seq")}
 }
 
 func (f attachment) path() string {
@@ -63,7 +65,8 @@ func TestDownloads_ImageHasThumbnailsAndNoMetadata(t *testing.T) {
 		}
 	}
 	s.awaitFileCount(t, 1)
-	if stored, err := readStoredFile(t, filesIn(s.Config.FilesDir())[0]); err != nil || !bytes.HasPrefix(stored, []byte("\xFF\xD8\xFF")) || bytes.Contains(stored, []byte("where ann lives")) {
+	if stored, err := readStoredFile(t, filesIn(s.Config.FilesDir())[0]); err != nil ||
+		!bytes.HasPrefix(stored, []byte("\xFF\xD8\xFF")) || bytes.Contains(stored, []byte("where ann lives")) {
 		t.Errorf("the metadata is stored (%v)", err)
 	}
 }
@@ -78,7 +81,8 @@ func TestDownloads_Ranges(t *testing.T) {
 		"bytes=10-": "416 bytes */10 {", "bytes=5-2": "416 bytes */10 {", "bytes=-0": "416 bytes */10 {", "bytes=99999999999999999999-": "416 bytes */10 {",
 	} {
 		a := ann.request("GET", path, nil, "Range", field)
-		if got := fmt.Sprint(a.StatusCode, " ", a.Header.Get("Content-Range"), " ", a.Text); got != want && !(a.StatusCode == 416 && strings.HasPrefix(got, want)) {
+		if got := fmt.Sprint(a.StatusCode, " ", a.Header.Get("Content-Range"), " ", a.Text); got != want &&
+			!(a.StatusCode == 416 && strings.HasPrefix(got, want)) {
 			t.Errorf("%s = %s, want %s", field, got, want)
 		}
 	}
@@ -89,7 +93,8 @@ func TestDownloads_Ranges(t *testing.T) {
 
 func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 	t.Parallel()
-	s, file := startServer(t, t.TempDir()), randomBytes(48<<20) // More than the buffers of the kernel.
+	s := startServer(t, t.TempDir())
+	file := randomBytes(48 << 20) // More than the buffers of the kernel.
 	ann := s.clientFor(t, "ann")
 	bob := s.clientFor(t, "bob")
 	cat := s.clientFor(t, "cat")

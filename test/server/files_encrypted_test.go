@@ -30,7 +30,8 @@ func (p httpClient) beginEncrypted(length int) encryptedFile {
 
 func (p httpClient) patchEncrypted(f encryptedFile, offset int, chunk []byte) servertest.Response {
 	p.t.Helper()
-	return p.request("PATCH", f.uploadPath(), chunk, "Tus-Resumable", "1.0.0", "Upload-Offset", strconv.Itoa(offset), "Content-Type", "application/offset+octet-stream")
+	return p.request("PATCH", f.uploadPath(), chunk, "Tus-Resumable", "1.0.0", "Upload-Offset", strconv.Itoa(offset),
+		"Content-Type", "application/offset+octet-stream")
 }
 
 func (p httpClient) uploadEncrypted(content string) encryptedFile {
@@ -148,7 +149,8 @@ func TestEncryptedFiles_SurviveCleanupAndRestore(t *testing.T) {
 func TestEncryptedFiles_AreLimited(t *testing.T) {
 	t.Parallel()
 	skipBeforeMidnight(t)
-	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_upload_bytes=3MiB", "tenants.demo.policy.max_file_bytes=2MiB", "tenants.demo.policy.tenant_file_bytes=10")
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_upload_bytes=3MiB",
+		"tenants.demo.policy.max_file_bytes=2MiB", "tenants.demo.policy.tenant_file_bytes=10")
 	ann := s.clientFor(t, "ann")
 	ann.post("EncryptedFiles.Begin", `{"bytes":%d}`, 3<<20).Want(t, 413, "file_too_large")
 	ann.beginEncrypted(6)
@@ -186,7 +188,8 @@ func TestEncryptedFiles_StoreNoDownloader(t *testing.T) {
 		number := entity.UserNumber(s.Tenants.All()[0].Number, user)
 		client.call("Vault.List", `{}`) // The first call registers the device.
 		clients = append(clients, client)
-		traces = append(traces[:0], []byte(user), binary.BigEndian.AppendUint64(nil, number), binary.LittleEndian.AppendUint64(nil, number), binary.AppendUvarint(nil, number))
+		traces = append(traces[:0], []byte(user), binary.BigEndian.AppendUint64(nil, number),
+			binary.LittleEndian.AppendUint64(nil, number), binary.AppendUvarint(nil, number))
 	}
 	before := s.allRows(t)
 

@@ -109,7 +109,8 @@ func TestFileQuota_CountsEvidence(t *testing.T) {
 	remove := func(cmd cli.FilesRemoveCmd, want string) {
 		t.Helper()
 		var out bytes.Buffer
-		cmd.AdminFlags, cmd.Yes = s.adminFlags(), true
+		cmd.AdminFlags = s.adminFlags()
+		cmd.Yes = true
 		must(t, cmd.Execute(nil, &out))
 		wantContains(t, "kith files remove", out.String(), want)
 		s.AwaitSettled()

@@ -43,7 +43,8 @@ func (p httpClient) beginUpload(length int) string {
 
 func (p httpClient) patch(ref string, offset int, piece []byte, fields ...string) servertest.Response {
 	p.t.Helper()
-	return p.request("PATCH", "/v1/uploads/"+ref, piece, append(fields, "Upload-Offset", strconv.Itoa(offset), "Content-Type", "application/offset+octet-stream")...)
+	return p.request("PATCH", "/v1/uploads/"+ref, piece,
+		append(fields, "Upload-Offset", strconv.Itoa(offset), "Content-Type", "application/offset+octet-stream")...)
 }
 
 // stallUpload announces a piece, and sends only a part of it.
@@ -370,7 +371,8 @@ func TestFileStore_RefusesFilesLeftInOldLocation(t *testing.T) {
 func TestFileStore_ReportsMissingBucket(t *testing.T) {
 	t.Parallel()
 	c := objectstest.S3(t)
-	s := startServer(t, t.TempDir(), "files.s3.url="+c.URL, "files.s3.bucket=another", "files.s3.access_key="+c.AccessKey, "files.s3.secret_key_file="+c.SecretKeyFile)
+	s := startServer(t, t.TempDir(), "files.s3.url="+c.URL, "files.s3.bucket=another",
+		"files.s3.access_key="+c.AccessKey, "files.s3.secret_key_file="+c.SecretKeyFile)
 	servertest.Eventually(t, "/readyz names the cause", func() bool { return strings.Contains(s.readiness(t), "NoSuchBucket") })
 }
 
@@ -380,7 +382,12 @@ func TestFileStore_SurvivesS3Outage(t *testing.T) {
 	dir := t.TempDir()
 	file := randomBytes(1 << 20)
 	c := s3.Config
-	settings := []string{"files.s3.url=" + c.URL, "files.s3.bucket=" + c.Bucket, "files.s3.access_key=" + c.AccessKey, "files.s3.secret_key_file=" + c.SecretKeyFile}
+	settings := []string{
+		"files.s3.url=" + c.URL,
+		"files.s3.bucket=" + c.Bucket,
+		"files.s3.access_key=" + c.AccessKey,
+		"files.s3.secret_key_file=" + c.SecretKeyFile,
+	}
 	s := startServer(t, dir, settings...)
 	ann := s.clientFor(t, "ann")
 	old := ann.upload(randomBytes(100), "")

@@ -110,7 +110,8 @@ func TestGateway_RejectsClientsWithoutCluster(t *testing.T) {
 		t.Errorf("the connection ended with %d, want %d", code, session.NoLeader.Code)
 	}
 	web.tryCall("Dialogs.List", "{}").Want(t, http.StatusServiceUnavailable, "cluster_unreachable")
-	httpClient{t: t, url: "http://" + g.InternalPort.Addr().String()}.request(http.MethodGet, "/readyz", nil).Want(t, http.StatusServiceUnavailable, "cannot reach")
+	httpClient{t: t, url: "http://" + g.InternalPort.Addr().String()}.request(http.MethodGet, "/readyz", nil).
+		Want(t, http.StatusServiceUnavailable, "cannot reach")
 
 	a = a.restart(t).awaitReady(t)
 	a.SendText(t, "ann", id, "0")

@@ -27,7 +27,11 @@ type testGateway struct {
 func (s *testServer) inviteGateways(t *testing.T) (i httpapi.Invitation) {
 	t.Helper()
 	var out bytes.Buffer
-	must(t, (&cli.ClusterInviteCmd{ClusterFlags: cli.ClusterFlags{AdminFlags: s.adminFlags(), JSON: true}, Listen: servertest.UniqueAddr(), Gateway: true}).Execute(&out))
+	must(t, (&cli.ClusterInviteCmd{
+		ClusterFlags: cli.ClusterFlags{AdminFlags: s.adminFlags(), JSON: true},
+		Listen:       servertest.UniqueAddr(),
+		Gateway:      true,
+	}).Execute(&out))
 	must(t, json.Unmarshal(out.Bytes(), &i))
 	return i
 }

@@ -92,7 +92,8 @@ func checkRecoveryOnGateway(t *testing.T, g *testGateway) {
 func checkCardsAcrossGateways(t *testing.T, g1, g2 *testGateway) {
 	g1.node.clientFor(t, "hal").call("Directs.Open", `{"user_id":"ida"}`)
 	g1.node.clientFor(t, "ida").call("Directs.Open", `{"user_id":"hal"}`)
-	hal := centrifuge.NewJsonClient("ws://"+g1.Socket.Addr(socket.WebSocket).String()+wire.SocketPath, centrifuge.Config{Token: g1.node.DeviceToken(t, "hal", "phone", time.Hour)})
+	hal := centrifuge.NewJsonClient("ws://"+g1.Socket.Addr(socket.WebSocket).String()+wire.SocketPath,
+		centrifuge.Config{Token: g1.node.DeviceToken(t, "hal", "phone", time.Hour)})
 	defer hal.Close()
 	card, err := hal.NewSubscription("p:ida")
 	must(t, err)
@@ -175,7 +176,8 @@ func checkClientAddressOnGateway(t *testing.T, direct, proxied *testGateway) {
 
 func checkFilesOnGateway(t *testing.T, g1, g2 *testGateway) {
 	file := randomBytes(3 << 20) // Larger than the flow control windows.
-	ref, err := client.Upload(t.Context(), g1.httpURL(), g1.node.DeviceToken(t, "quin", "phone", time.Minute), "big.bin", int64(len(file)), bytes.NewReader(file))
+	ref, err := client.Upload(t.Context(), g1.httpURL(), g1.node.DeviceToken(t, "quin", "phone", time.Minute),
+		"big.bin", int64(len(file)), bytes.NewReader(file))
 	must(t, err)
 	if got := g2.clientFor(t, "quin").request(http.MethodGet, "/v1/files/"+ref, nil).Want(t, 200, "").Text; got != string(file) {
 		t.Errorf("downloaded %d bytes that differ from the %d uploaded", len(got), len(file))

@@ -35,7 +35,9 @@ func (s *testServer) openLegalCase(t *testing.T) *legalCase {
 	var opened struct {
 		ID uint64 `json:"case_id"`
 	}
-	s.MustCall(t, "pia", "Cases.Open", fmt.Sprintf(`{"kind":"LEGAL","user_id":"ann","text":"Order 17","due_at":%d}`, time.Now().Add(time.Hour).UnixMilli()), &opened)
+	s.MustCall(t, "pia", "Cases.Open",
+		fmt.Sprintf(`{"kind":"LEGAL","user_id":"ann","text":"Order 17","due_at":%d}`, time.Now().Add(time.Hour).UnixMilli()),
+		&opened)
 	for _, id := range []string{"pia", "pat"} {
 		s.MustCall(t, id, "Cases.Claim", fmt.Sprintf(`{"case_id":%d}`, opened.ID), &struct{}{})
 	}
@@ -137,7 +139,8 @@ func TestHold_SurvivesFailover(t *testing.T) {
 func TestHold_StoresSeveralPartsInS3(t *testing.T) {
 	t.Parallel()
 	b := objectstest.S3(t)
-	s := startServer(t, t.TempDir(), "files.s3.url="+b.URL, "files.s3.bucket="+b.Bucket, "files.s3.access_key="+b.AccessKey, "files.s3.secret_key_file="+b.SecretKeyFile)
+	s := startServer(t, t.TempDir(), "files.s3.url="+b.URL, "files.s3.bucket="+b.Bucket,
+		"files.s3.access_key="+b.AccessKey, "files.s3.secret_key_file="+b.SecretKeyFile)
 	large := strings.Repeat("x", 65<<20) // More than one part.
 	s.Upload(t, "ann", "large.txt", large)
 	c := s.openLegalCase(t)

@@ -127,7 +127,8 @@ func TestKeyring_PlainClusterReplacesNodesOneByOne(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(s.Dir, holder)); err == nil {
 			t.Errorf("node %d received a key holder's file", i)
 		}
-		seen[string(servertest.ReadFile(t, s.Config.DefaultKeyFile()))], seen[s.Config.Keyring.Active().ID.String()] = true, true
+		seen[string(servertest.ReadFile(t, s.Config.DefaultKeyFile()))] = true
+		seen[s.Config.Keyring.Active().ID.String()] = true
 	}
 	if len(seen) != 2*len(nodes) {
 		t.Error("nodes share a key file or a data key")

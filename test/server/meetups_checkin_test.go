@@ -20,7 +20,9 @@ func TestMeetups_CheckInCodeIsNotReusedAfterRestore(t *testing.T) {
 		s.MustCall(t, user, "Groups.Join", fmt.Sprintf(`{"conversation_id":%s}`, tribe.ID), new(json.RawMessage))
 	}
 	in := func(d time.Duration) string { return time.Now().UTC().Add(d).Format("2006-01-02T15:04") }
-	s.MustCall(t, "ann", "Meetups.Create", fmt.Sprintf(`{"conversation_id":%s,"title":"Trip","zone":"UTC","starts":%q,"ends":%q}`, tribe.ID, in(time.Hour/2), in(time.Hour)), &made)
+	s.MustCall(t, "ann", "Meetups.Create",
+		fmt.Sprintf(`{"conversation_id":%s,"title":"Trip","zone":"UTC","starts":%q,"ends":%q}`, tribe.ID,
+			in(time.Hour/2), in(time.Hour)), &made)
 	backup, _ := s.backUp(t, "before")
 	data := s.newDataDirWithKeys(t)
 	meetup := fmt.Sprintf(`"conversation_id":%s,"seq":%d`, tribe.ID, made.Seq)

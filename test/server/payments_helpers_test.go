@@ -44,14 +44,18 @@ func startShop(t *testing.T) *shop {
 }
 
 func (sh *shop) open(s *testServer) {
-	sh.s, sh.bot = s, s.createBot(sh.t, cli.BotCreateCmd{Username: "shop_bot"})
+	sh.s = s
+	sh.bot = s.createBot(sh.t, cli.BotCreateCmd{Username: "shop_bot"})
 	sh.chat, sh.chatID = sh.bot.startChat("ann")
 	sh.nextUpdate("/start")
 	sh.invoice = sh.bot.call("sendInvoice", invoiceParams, sh.chatID, "any", false).Field("message_id")
 }
 
 // use connects the bot and the buyer to another node.
-func (sh *shop) use(s *testServer) { sh.s, sh.bot = s, sh.bot.via(s) }
+func (sh *shop) use(s *testServer) {
+	sh.s = s
+	sh.bot = sh.bot.via(s)
+}
 
 func (sh *shop) buyer() httpClient { return sh.s.clientFor(sh.t, "ann") }
 

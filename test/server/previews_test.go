@@ -43,7 +43,8 @@ func TestPreviews_Fetch(t *testing.T) {
 	// Nothing below contacts the site.
 	requests.Store(0)
 	image := attachment{ref: regexp.MustCompile(`kith-[^"]+`).FindString(reply), conversation: s.createGroup(t)}
-	image.seq = ann.call("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":%q,%s}}`, image.conversation, site.URL+"/photo", reply[1:]).Field("seq")
+	image.seq = ann.call("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":%q,%s}}`, image.conversation,
+		site.URL+"/photo", reply[1:]).Field("seq")
 	s.clientFor(t, "bob").request("GET", image.path(), nil).Want(t, 200, "")
 	s.clientFor(t, "dan").request("GET", image.path(), nil).Want(t, 404, "")
 	ann.call("Previews.Set", `{"conversation_id":%s,"seq":%s}`, image.conversation, image.seq)

@@ -34,7 +34,14 @@ processors.transcriber = { name = "Ears <b>Ltd</b>", privacy = "https://ears.exa
 	web := httpClient{t: t, url: n.HTTPURL()}
 	page := func(query string) servertest.Response { return web.request("GET", "/processors"+query, nil) }
 	got := page("?tenant=acme").WantNot(t, "t0ken", "127.0.0.1", "<script", "<b>", "example.net")
-	for _, part := range []string{"Harbour Club", "Ears &lt;b&gt;Ltd", `href="https://ears.example/privacy"`, "On this server", "The language to translate into", "Your browser vendor"} {
+	for _, part := range []string{
+		"Harbour Club",
+		"Ears &lt;b&gt;Ltd",
+		`href="https://ears.example/privacy"`,
+		"On this server",
+		"The language to translate into",
+		"Your browser vendor",
+	} {
 		got.Want(t, 200, part)
 	}
 	page("?tenant=acme&language=ru").Want(t, 200, "Текст сообщения")

@@ -56,7 +56,8 @@ func TestNginx(t *testing.T) {
 		w.(http.Flusher).Flush()
 		<-r.Context().Done()
 	})
-	fx := &nginxFixture{aiFixture: newAIFixture(t, endless, "tenants.demo.profile=standard", "trusted_proxies=127.0.0.1", "listen.ws="+servertest.UniqueAddr(), "listen.http=")}
+	fx := &nginxFixture{aiFixture: newAIFixture(t, endless, "tenants.demo.profile=standard",
+		"trusted_proxies=127.0.0.1", "listen.ws="+servertest.UniqueAddr(), "listen.http=")}
 	fx.start(t, program)
 	t.Run("WebSocket", fx.testWebSocket)
 	t.Run("ResumableUpload", fx.testResumableUpload)
@@ -73,7 +74,9 @@ func (fx *nginxFixture) start(t *testing.T, program string) {
 		must(t, l.Close())
 		return l.Addr().String()
 	}
-	fx.nginxDir, fx.https, fx.http = t.TempDir(), freeAddr(), freeAddr()
+	fx.nginxDir = t.TempDir()
+	fx.https = freeAddr()
+	fx.http = freeAddr()
 	site := strings.NewReplacer(
 		"listen 443", "listen "+fx.https, "listen 80", "listen "+fx.http, "[::]:443", freeAddr(), "[::]:80", freeAddr(),
 		"127.0.0.1:8000", fx.WebSocketAddr(), "/etc/letsencrypt/live/chat.example.com/", "", "/var/log/nginx/", "",

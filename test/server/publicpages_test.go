@@ -61,8 +61,10 @@ func TestPublicPages_ShowOnlyPublicContent(t *testing.T) {
 	owner.call("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":"A remark"}}}`,
 		owner.call("Comments.Open", `{"conversation_id":%s,"seq":%s}`, w.id, public).Field("conversation_id"))
 
-	page := web.request("GET", w.path, nil).Want(t, 200, "The caves are open").Want(t, 200, "Ann Orlova").WantNot(t, "under the mat", inner, "ann-4471", "A remark", paper)
-	page.Want(t, 200, `<meta property="og:image" content="`+s.HTTPURL()+w.path+"/"+cover+`">`).Want(t, 200, `<link rel="canonical" href="`+s.HTTPURL()+w.path+`">`)
+	page := web.request("GET", w.path, nil).Want(t, 200, "The caves are open").Want(t, 200, "Ann Orlova").
+		WantNot(t, "under the mat", inner, "ann-4471", "A remark", paper)
+	page.Want(t, 200, `<meta property="og:image" content="`+s.HTTPURL()+w.path+"/"+cover+`">`).
+		Want(t, 200, `<link rel="canonical" href="`+s.HTTPURL()+w.path+`">`)
 	if policy := page.Header.Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "script") {
 		t.Errorf("the policy is %q, want one without scripts", policy)
 	}
@@ -124,8 +126,10 @@ func TestPublicPages_EscapeUserText(t *testing.T) {
 		{"type":"spoiler","offset":10,"length":6},{"type":"link","offset":10,"length":6,"value":"https://butler.example"}]}}}`,
 		"🛶ab here butler "+attack+" https://tides.example/a?b=1&c=2."))
 	for _, path := range []string{w.path, w.path + "/" + seq} {
-		page := s.anonymousClient(t).request("GET", path, nil).WantNot(t, "<script>", "<img src=x", "butler", "evil.example", "tracker.example", `"onclick`, "overlaps")
-		page.Want(t, 200, `<a href="https://tides.example/a?b=1&amp;c=2" rel="nofollow ugc noopener">`).Want(t, 200, `noopener">he</a>re`).Want(t, 200, html.EscapeString(attack))
+		page := s.anonymousClient(t).request("GET", path, nil).
+			WantNot(t, "<script>", "<img src=x", "butler", "evil.example", "tracker.example", `"onclick`, "overlaps")
+		page.Want(t, 200, `<a href="https://tides.example/a?b=1&amp;c=2" rel="nofollow ugc noopener">`).
+			Want(t, 200, `noopener">he</a>re`).Want(t, 200, html.EscapeString(attack))
 		if n := strings.Count(page.Text, "</script>"); n != 1 || len(structuredData(t, page)) != 1 {
 			t.Errorf("%s has %d ends of scripts, want that of its data", path, n)
 		}
@@ -148,7 +152,8 @@ func TestPublicPages_MeetupOmitsAddressAndAttendees(t *testing.T) {
 	bob.call("Meetups.Answer", `{"conversation_id":%s,"seq":%s,"state":"GOING"}`, w.id, seq)
 	for _, path := range []string{w.path, w.path + "/" + seq} {
 		things := structuredData(t, s.anonymousClient(t).request("GET", path, nil).Want(t, 200, "Spots left: 2").WantNot(t, "Slipway", "Robert", "Committee"))
-		if event := things[len(things)-1]; event["@type"] != "Event" || event["startDate"] != day+"T07:30:00+08:00" || !strings.Contains(fmt.Sprint(event["location"]), "latitude:48.8") {
+		if event := things[len(things)-1]; event["@type"] != "Event" || event["startDate"] != day+"T07:30:00+08:00" ||
+			!strings.Contains(fmt.Sprint(event["location"]), "latitude:48.8") {
 			t.Errorf("%s tells search engines %v, want the event with its time and its area", path, event)
 		}
 	}
@@ -242,7 +247,8 @@ func TestPublicPages_ArePerTenantAndOptional(t *testing.T) {
 	}
 	web.request("GET", demo.path, nil).Want(t, 200, "Of demo")
 	web.request("GET", shy.path, nil).Want(t, 404, "")
-	if list, sitemap, page := at("shy.example", "/t/"), at("shy.example", "/sitemap.xml"), at("shy.example", shy.path); list != 404 || sitemap != 404 || page != 404 {
+	list, sitemap, page := at("shy.example", "/t/"), at("shy.example", "/sitemap.xml"), at("shy.example", shy.path)
+	if list != 404 || sitemap != 404 || page != 404 {
 		t.Errorf("without public pages the list is %d, the sitemap %d and a tribe %d; want 404", list, sitemap, page)
 	}
 	if own, other := at("club.example", club.path), at("club.example", demo.path); own != 200 || other != 404 {
@@ -273,7 +279,9 @@ func TestPublicPages_OmitLargeImageWithoutThumbnail(t *testing.T) {
 	w := s.clientFor(t, "ann").createTribe("Paddlers", "")
 	photo := w.upload(file.Bytes(), "")
 	path := w.path + "/" + w.post("PUBLIC", fmt.Sprintf(`{"image":{"media":{"ref":%q}}}`, photo)) + "/" + photo
-	if whole, small := s.anonymousClient(t).request("HEAD", path, nil), s.anonymousClient(t).request("HEAD", path+"?size=small", nil); whole.StatusCode != 404 || small.StatusCode != 200 {
+	whole := s.anonymousClient(t).request("HEAD", path, nil)
+	small := s.anonymousClient(t).request("HEAD", path+"?size=small", nil)
+	if whole.StatusCode != 404 || small.StatusCode != 200 {
 		t.Errorf("the image is %d and its small thumbnail %d, want 404 and 200", whole.StatusCode, small.StatusCode)
 	}
 }

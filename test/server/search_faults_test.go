@@ -67,7 +67,8 @@ func TestSearch_ReportsIncompleteResultsOnCorruption(t *testing.T) {
 	}
 	s = startServer(t, s.Dir)
 	for _, word := range words {
-		if out, err := s.Call("bob", "Search.Messages", `{"filter":{"words":"`+word+`"}}`); err != nil || !strings.Contains(out, word) && !strings.Contains(out, "unindexed") {
+		out, err := s.Call("bob", "Search.Messages", `{"filter":{"words":"`+word+`"}}`)
+		if err != nil || !strings.Contains(out, word) && !strings.Contains(out, "unindexed") {
 			t.Errorf("a search for %s returns %s, %v", word, out, err)
 		}
 	}

@@ -75,7 +75,8 @@ func TestSearch_RebuildsOnRequest(t *testing.T) {
 	var out bytes.Buffer
 	must(t, (&cli.SearchRebuildCmd{AdminFlags: s.adminFlags()}).Execute(&out))
 	must(t, (&cli.SearchStatusCmd{AdminFlags: s.adminFlags(), JSON: true}).Execute(&out))
-	if !strings.HasPrefix(out.String(), "The search index is up to date.") || !strings.Contains(out.String(), `"built":1`) || s.metric(t, "kith_index_builds_total", "asked") != 1 {
+	if !strings.HasPrefix(out.String(), "The search index is up to date.") ||
+		!strings.Contains(out.String(), `"built":1`) || s.metric(t, "kith_index_builds_total", "asked") != 1 {
 		t.Errorf("the commands print %s", out.String())
 	}
 	s.wantFound(t, "kingfisher")

@@ -21,7 +21,8 @@ func TestServerKeys_ManageUsers(t *testing.T) {
 	s.Post(t, "Profiles.Change", `{"first_name":"Dan"}`, asDan...).Want(t, 200, "")
 	s.Post(t, "Credentials.Add", `{"verified":"dan@example.org"}`, asDan...).Want(t, 200, "")
 	s.Post(t, "Credentials.SetPassword", `{"password":"correct horse"}`, asDan...).Want(t, 200, "")
-	dan := bearer(s.Post(t, "SignIn.Finish", `{`+installation+`,"proof":{"name":"dan@example.org","answer":"correct horse"}}`).Want(t, 200, `"dan"`).Field("access_token"))
+	dan := bearer(s.Post(t, "SignIn.Finish", `{`+installation+`,"proof":{"name":"dan@example.org","answer":"correct horse"}}`).
+		Want(t, 200, `"dan"`).Field("access_token"))
 
 	group := s.Post(t, "Groups.Create", `{"request_id":"1","name":"team"}`, asDan...).Want(t, 200, "").Field("conversation_id")
 	hello := `{"conversation_id":` + group + `,"request_id":"2","content":{"text":{"text":"hello"}}}`

@@ -63,11 +63,14 @@ func TestServiceMessages_EmailStoredAddresses(t *testing.T) {
 	s.Post(t, "Users.Suspend", `{"user_id":"ann","reason":"spam"}`, bearer(key)...).Want(t, 200, "")
 
 	for _, category := range []string{"POLICY", "SECURITY"} {
-		s.Post(t, "ServiceMessages.Send", `{"category":"`+category+`","audience":{"everyone":true},"title":"`+category+`","text":"Read me."}`, bearer(key)...).Want(t, 200, "")
+		s.Post(t, "ServiceMessages.Send",
+			`{"category":"`+category+`","audience":{"everyone":true},"title":"`+category+`","text":"Read me."}`,
+			bearer(key)...).Want(t, 200, "")
 	}
 	wantContains(t, "the email", servertest.Receive(t, inbox), "To: <current@example.org>", "Subject: SECURITY (", "Read me.")
 	servertest.Eventually(t, "the results of both emails", func() bool {
-		return strings.Contains(s.Post(t, "ServiceMessages.Get", `{"id":2}`, bearer(key)...).Text, `"recipients":3,"emails":2,"emails_sent":1,"emails_failed":1`)
+		return strings.Contains(s.Post(t, "ServiceMessages.Get", `{"id":2}`, bearer(key)...).Text,
+			`"recipients":3,"emails":2,"emails_sent":1,"emails_failed":1`)
 	})
 	if len(inbox) > 0 {
 		t.Errorf("unexpected email: %s", <-inbox)

@@ -17,7 +17,12 @@ import (
 func TestSetsFiles_SurviveCleanupOnOtherSet(t *testing.T) {
 	t.Parallel()
 	c := objectstest.S3(t)
-	bucket := []string{"files.s3.url=" + c.URL, "files.s3.bucket=" + c.Bucket, "files.s3.access_key=" + c.AccessKey, "files.s3.secret_key_file=" + c.SecretKeyFile}
+	bucket := []string{
+		"files.s3.url=" + c.URL,
+		"files.s3.bucket=" + c.Bucket,
+		"files.s3.access_key=" + c.AccessKey,
+		"files.s3.secret_key_file=" + c.SecretKeyFile,
+	}
 	a, b := startTwoSets(t, bucket...)
 	owner := a.userIn(t, 0, "ann")
 	file := randomBytes(2000)

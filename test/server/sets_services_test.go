@@ -54,7 +54,8 @@ func (s *testServer) openOwnDirect(t *testing.T, user string) (chat json.Number,
 func (s twoSets) testInlineBot(t *testing.T) {
 	c := newInlineChat(t, s.home)
 	for _, nodes := range [][2]*testServer{{s.home, s.away}, {s.away, s.home}} {
-		c.node, c.bot = nodes[0], c.bot.via(nodes[1])
+		c.node = nodes[0]
+		c.bot = c.bot.via(nodes[1])
 		id, wait := c.query("otters")
 		c.bot.call("answerInlineQuery", `{"inline_query_id":%q,"results":[
 			{"type":"article","id":"1","title":"Otters float","input_message_content":{"message_text":"Yes"}}]}`, id)
@@ -143,5 +144,7 @@ func (s twoSets) testConsole(t *testing.T) {
 		wantContains(t, "conversation", console.request("/admin/conversation", fmt.Sprintf(`{"id":%s}`, chat)), `"ann"`)
 	}
 	console.await("/admin/webhooks", `"status":502`)
-	servertest.Eventually(t, "the other set's backlog is shown", func() bool { return !strings.Contains(console.request("/admin/webhooks", "{}"), `"waiting":0`) })
+	servertest.Eventually(t, "the other set's backlog is shown", func() bool {
+		return !strings.Contains(console.request("/admin/webhooks", "{}"), `"waiting":0`)
+	})
 }

@@ -104,7 +104,8 @@ func TestSplit_KeepsTokensAndPositionsValid(t *testing.T) {
 		}
 	}
 	for i := range 16 { // The gateway cannot compute these conversations' shards by itself.
-		must(t, g.connect(t, fmt.Sprint("user", i), "phone").Call(t.Context(), "Groups.Create", &pb.CreateGroupRequest{RequestId: "1", Name: "Club"}, &pb.CreateGroupResponse{}))
+		must(t, g.connect(t, fmt.Sprint("user", i), "phone").Call(t.Context(), "Groups.Create",
+			&pb.CreateGroupRequest{RequestId: "1", Name: "Club"}, &pb.CreateGroupResponse{}))
 	}
 }
 
@@ -228,7 +229,8 @@ func TestClusterView_MatchesOwnersStore(t *testing.T) {
 	defer view.Close()
 	for _, r := range [][2]int{{10, 12}, {11, 42}, {42, 43}, {0, 49}, {5, 5}} { // These are events, which do not change.
 		for _, reverse := range []bool{false, true} {
-			if got, want := scan(view, keys[r[0]], keys[r[1]], reverse), scan(b.DB, keys[r[0]], keys[r[1]], reverse); !slices.EqualFunc(got, want, bytes.Equal) {
+			got, want := scan(view, keys[r[0]], keys[r[1]], reverse), scan(b.DB, keys[r[0]], keys[r[1]], reverse)
+			if !slices.EqualFunc(got, want, bytes.Equal) {
 				t.Errorf("rows %v (reverse: %v) = %x, want %x", r, reverse, got, want)
 			}
 		}

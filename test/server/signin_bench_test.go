@@ -45,7 +45,8 @@ func (s *testServer) benchConn(b *testing.B) *benchConn {
 }
 
 func (c *benchConn) send(token, method, body string) *benchConn {
-	fmt.Fprintf(c.conn, "POST /v1/%s HTTP/1.1\r\nHost: kith\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", method, token, len(body), body)
+	fmt.Fprintf(c.conn, "POST /v1/%s HTTP/1.1\r\nHost: kith\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+		method, token, len(body), body)
 	return c
 }
 
@@ -80,7 +81,8 @@ func BenchmarkRefresh(b *testing.B) {
 	for i := range tokens {
 		challenge := conns[i%atOnce].send("", "SignIn.SendCode", fmt.Sprintf(`{%s,"to":"p%d@example.org"}`, installation, i)).read("challenge")
 		code := regexp.MustCompile(`\d{6}`).FindString(s.SignIn.Mailbox.Text())
-		tokens[i] = conns[i%atOnce].send("", "SignIn.Finish", fmt.Sprintf(`{%s,"proof":{"challenge":%q,"answer":%q}}`, installation, challenge, code)).read("refresh_token")
+		tokens[i] = conns[i%atOnce].send("", "SignIn.Finish",
+			fmt.Sprintf(`{%s,"proof":{"challenge":%q,"answer":%q}}`, installation, challenge, code)).read("refresh_token")
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

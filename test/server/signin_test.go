@@ -57,7 +57,8 @@ func TestSignIn_SecuritySettingsWorkOnFullDisk(t *testing.T) {
 
 func TestSignIn_ReportsMailFailure(t *testing.T) {
 	t.Parallel()
-	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.sign_in.mail.server=127.0.0.1:1", "tenants.demo.sign_in.mail.from=kith@example.org")
+	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.sign_in.mail.server=127.0.0.1:1",
+		"tenants.demo.sign_in.mail.from=kith@example.org")
 	for _, to := range []string{"ann", "bob", "cat"} {
 		s.Post(t, "SignIn.SendCode", `{`+installation+`,"to":"`+to+`@example.org"}`).Want(t, 503, "")
 	}

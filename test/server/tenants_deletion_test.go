@@ -33,7 +33,8 @@ func (s *testServer) fillTenant(t *testing.T, name, word string) filledTenant {
 	for _, text := range append([]string{word}, slices.Repeat([]string{"hello"}, 40)...) { // The index omits recent messages.
 		ann.call("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":%q}}}`, f.conversation, text)
 	}
-	ann.call("Timers.Schedule", `{"request_id":"s","conversation_id":%s,"at":%d,"content":{"text":{"text":%q}}}`, f.conversation, time.Now().Add(24*time.Hour).UnixMilli(), word)
+	ann.call("Timers.Schedule", `{"request_id":"s","conversation_id":%s,"at":%d,"content":{"text":{"text":%q}}}`,
+		f.conversation, time.Now().Add(24*time.Hour).UnixMilli(), word)
 	f.file = ann.upload([]byte(word), "name=a.txt")
 	ann.patch(ann.beginUpload(1000), 0, []byte(word)).Want(t, 204, "")
 	s.awaitIndexed(t)

@@ -54,7 +54,8 @@ func TestQuotas_MessagesFollowPlan(t *testing.T) {
 	s.runTenant(t, "set acme plan=pro")
 	send("Messages.Send", ann, direct, "").Want(t, 200, "")
 	u := s.usageOf(t, "acme")
-	if d := u.Days[0]; u.Plan != "pro" || u.Users != 2 || u.Groups != 1 || d.Messages != 6 || d.Requests != 13 || d.Rejected != 2 || d.ActiveUsers != 1 || d.Bytes == 0 {
+	if d := u.Days[0]; u.Plan != "pro" || u.Users != 2 || u.Groups != 1 || d.Messages != 6 || d.Requests != 13 ||
+		d.Rejected != 2 || d.ActiveUsers != 1 || d.Bytes == 0 {
 		t.Errorf("usage = %+v, want plan pro, 2 users, 1 room, 6 messages, 13 requests, 2 rejections and 1 active user", u)
 	}
 	s.Upload(t, "ann", "a.txt", "12345")
@@ -72,7 +73,9 @@ func TestQuotas_RequestsExemptExportAndDeletion(t *testing.T) {
 	s.runTenant(t, "set acme policy.tenant_requests_per_minute=1")
 	s.wantAccess(t, 200, key)
 	s.wantAccess(t, 429, key, ann)
-	servertest.WantError(t, "a request over WebSocket", socket.Call(t.Context(), "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}, &pb.OpenDirectResponse{}), "request quota")
+	servertest.WantError(t, "a request over WebSocket",
+		socket.Call(t.Context(), "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}, &pb.OpenDirectResponse{}),
+		"request quota")
 	s.OpenDirect(t) // Another tenant is not affected.
 	s.Post(t, "Accounts.Export", "{}", bearer(ann)...).Want(t, 200, "")
 	s.Post(t, "Accounts.Delete", `{"user_id":"bob"}`, append(bearer(key), "Kith-User", "bob")...).Want(t, 200, "")

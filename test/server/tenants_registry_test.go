@@ -144,7 +144,8 @@ func testTenantLifecycle(t *testing.T, a, b, c *testServer) {
 
 	var audit bytes.Buffer
 	must(t, (&cli.AuditListCmd{AuditFlags: cli.AuditFlags{AdminFlags: c.adminFlags(), Server: true}, Limit: 100}).Execute(&audit))
-	wantContains(t, "audit log", audit.String(), "tenant.create", "acme: policy.max_text_bytes", "tenant.secret", "tenant.suspend", "tenant.resume", "tenant.delete")
+	wantContains(t, "audit log", audit.String(), "tenant.create", "acme: policy.max_text_bytes", "tenant.secret",
+		"tenant.suspend", "tenant.resume", "tenant.delete")
 }
 
 func TestTenantRegistry_SurvivesSnapshotAndFailover(t *testing.T) {

@@ -29,7 +29,9 @@ func TestTranslations_FollowAssistantPrivacyRules(t *testing.T) {
 
 	b.ann.call("Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
 	b.translate(b.bob, lasting, "es").Want(t, 403, "author")
-	naming := b.bob.call("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":"Ask Ann Archer","entities":[{"type":"mention","offset":4,"length":10,"value":"ann-4471"}]}}}`, other)
+	naming := b.bob.call("Messages.Send",
+		`{"conversation_id":%s,"content":{"text":{"text":"Ask Ann Archer","entities":[{"type":"mention","offset":4,"length":10,"value":"ann-4471"}]}}}`,
+		other)
 	b.translate(b.bob, naming.Field("seq"), "es").Want(t, 200, "Ask @somebody")
 	b.group = group
 	b.translate(b.bob, text, "es").Want(t, 403, "author")

@@ -83,7 +83,8 @@ func TestTransports_ReturnSameResults(t *testing.T) {
 				must(t, err)
 				must(t, wantErr)
 			case !errors.As(err, &refusal) || !errors.As(wantErr, &wantRefusal) || !reflect.DeepEqual(refusal, wantRefusal) || refusal.Code != call.refused:
-				t.Errorf("%s %s over %s is refused with %+v, over HTTP with %+v, want code %d", call.method, call.request, transport, err, wantErr, call.refused)
+				t.Errorf("%s %s over %s is refused with %+v, over HTTP with %+v, want code %d", call.method,
+					call.request, transport, err, wantErr, call.refused)
 			}
 		}
 	}

@@ -102,7 +102,9 @@ func TestWebhooks_OutageDoesNotDelayScheduledMessage(t *testing.T) {
 	id := s.OpenDirect(t)
 	s.SendText(t, "ann", id, "canary-word")
 	schedule := func(text string) error {
-		_, err := s.Call("bob", "Timers.Schedule", fmt.Sprintf(`{"conversation_id":%s,"at":%d,"content":{"text":{"text":%q}}}`, id, time.Now().Add(time.Hour).UnixMilli(), text))
+		_, err := s.Call("bob", "Timers.Schedule",
+			fmt.Sprintf(`{"conversation_id":%s,"at":%d,"content":{"text":{"text":%q}}}`, id,
+				time.Now().Add(time.Hour).UnixMilli(), text))
 		return err
 	}
 	if schedule("advertising") == nil {

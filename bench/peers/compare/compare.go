@@ -137,7 +137,8 @@ func (e *Entry) round(ctx context.Context, l Load, dir string) string {
 	var use machine.CPUUsage
 	use.Add(before, machine.TakeSnapshot(), nil)
 	figures := report.Figures()
-	o.Rounds, o.Warnings = append(o.Rounds, figures), append(o.Warnings, use.Warnings()...)
+	o.Rounds = append(o.Rounds, figures)
+	o.Warnings = append(o.Warnings, use.Warnings()...)
 	o.Medians = medians(o.Rounds)
 	e.Commit = report.Versions.Commit
 	said := ""

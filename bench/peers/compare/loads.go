@@ -95,7 +95,8 @@ func (s Sizes) steady(p loadtest.Plan) Load {
 	p.Rate = s.Rate
 	l := s.direct(p, 1)
 	rate := result.Number(float64(s.Rate)) + " per second"
-	l.Key, l.Title = "steady", fmt.Sprintf("%s users in pairs, %s", result.Number(float64(s.Users)), rate)
+	l.Key = "steady"
+	l.Title = fmt.Sprintf("%s users in pairs, %s", result.Number(float64(s.Users)), rate)
 	l.columns[0].headline = "CPU per message, " + rate
 	return l
 }

@@ -32,7 +32,8 @@ const (
 
 // Hello implements simclient.PeerProtocol.
 func (x *XMPP) Hello() []byte {
-	x.signedIn, x.own = false, fmt.Appendf(nil, "from='%s/%s'", x.To, x.Name)
+	x.signedIn = false
+	x.own = fmt.Appendf(nil, "from='%s/%s'", x.To, x.Name)
 	return []byte(xmppStream)
 }
 

@@ -56,7 +56,8 @@ func (inst *instance) startPostgres(ctx context.Context) (db database, err error
 	}
 	serve := inst.command(postgresProgram("postgres"), "-D", db.dir, "-k", db.dir, "-h", "127.0.0.1", "-p", fmt.Sprint(db.port),
 		"-c", "shared_buffers=256MB", "-c", "wal_level=minimal", "-c", "max_wal_senders=0")
-	serve.SysProcAttr.Credential, serve.SysProcAttr.Pdeathsig = owner, syscall.SIGQUIT // Immediate shutdown, with cleanup.
+	serve.SysProcAttr.Credential = owner
+	serve.SysProcAttr.Pdeathsig = syscall.SIGQUIT // Immediate shutdown, with cleanup.
 	if err := inst.launch(serve); err != nil {
 		return db, err
 	}

@@ -40,7 +40,8 @@ func (inst *instance) Usage() (u loadtest.Usage, err error) {
 		p := family[i]
 		system := time.Duration(int(p.STime)+p.CSTime) * clockTick
 		u.CPU += system + time.Duration(int(p.UTime)+p.CUTime)*clockTick
-		u.System, u.RSS = u.System+system, u.RSS+memoryOf(p.PID)
+		u.System += system
+		u.RSS += memoryOf(p.PID)
 		family = append(family, children[p.PID]...)
 	}
 	return u, nil

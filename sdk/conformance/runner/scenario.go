@@ -73,7 +73,8 @@ func loadScenarios(dir string) (all []*scenario, err error) {
 		var checked []string
 		for _, sc := range file.Scenarios {
 			sc.Name = strings.TrimSuffix(entry.Name(), ".yaml") + "/" + sc.Name
-			sc.file, sc.requirements = path, file.Requirements
+			sc.file = path
+			sc.requirements = file.Requirements
 			checked = append(checked, sc.Checks...)
 		}
 		slices.Sort(checked)

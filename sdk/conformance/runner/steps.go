@@ -151,7 +151,8 @@ func (r *run) send(a arguments) (object, error) {
 		if err != nil {
 			return result, err
 		}
-		result["id"], result["count"] = sent["id"], i+1
+		result["id"] = sent["id"]
+		result["count"] = i + 1
 	}
 	return result, nil
 }
@@ -282,7 +283,10 @@ func (r *run) group(a arguments) (_ object, err error) {
 
 func (r *run) expireTokens(arguments) {
 	var expiry time.Time
-	r.proxy.locked(func() { r.proxy.tokenTTL, expiry = longTTL, r.proxy.shortExpiry })
+	r.proxy.locked(func() {
+		r.proxy.tokenTTL = longTTL
+		expiry = r.proxy.shortExpiry
+	})
 	time.Sleep(time.Until(expiry.Truncate(time.Second).Add(time.Second))) // Claims are in whole seconds.
 }
 
