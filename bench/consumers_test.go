@@ -18,9 +18,9 @@ import (
 	"kith/actors/pb"
 )
 
-// BenchmarkConsumers measures what a consumer of messages costs, without what it does with them.
-// Servers without and with one take turns in the same process. The metrics are the medians of the
-// CPU time of a message, and of the differences within a turn.
+// BenchmarkConsumers measures the overhead of a consumer that does no work. It alternates between a server with the
+// consumer and a server without it, in one process. It reports the median CPU time per message, and the median
+// difference between the two servers.
 func BenchmarkConsumers(b *testing.B) {
 	const turns = 9
 	f := &noopConsumer{}
@@ -58,12 +58,12 @@ func (*noopConsumer) Wants(entity.Tenant) bool { return true }
 
 func (c *noopConsumer) Handle(_ entity.JournalEntry, done func(error)) {
 	c.handled.Add(1)
-	go done(nil) // It ends when done returns.
+	go done(nil) // The goroutine ends when done returns.
 }
 
-// BenchmarkPast starts a new consumer that wants the past on a store with b.N messages. Run it with
-// -benchtime 1000000x. Meanwhile a user sends one message after the other: the metrics are the times
-// until the reply, without and with the consumer, and what the consumer costs for each event.
+// BenchmarkPast starts a new consumer that replays the history of a store with b.N messages, while a user sends
+// messages one at a time. It reports the send latency with and without the consumer, and the consumer's cost per event.
+// Run it with -benchtime 1000000x.
 func BenchmarkPast(b *testing.B) {
 	m := newDialogUser(b)
 	m.all(b.N/dialogsOfOne+1, func(i, n int) (string, string, entity.Message) {

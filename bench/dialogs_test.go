@@ -59,7 +59,6 @@ func newDialogUser(b testing.TB) *dialogUser {
 	return m
 }
 
-// start starts the host, with consumers.
 func (m *dialogUser) start(consumers map[string]host.Consumer) {
 	var err error
 	m.host, err = host.Start(host.Config{
@@ -138,8 +137,8 @@ func (m *dialogUser) sync(token string) (dialogs int, next string) {
 	}
 }
 
-// BenchmarkDialogs measures what an app with 500 dialogs requests when it starts: the
-// whole list, the changes when there are none, and everything on a new device.
+// BenchmarkDialogs measures the startup requests of an app with 500 dialogs: the whole list, a sync without changes,
+// and a full sync on a new device.
 func BenchmarkDialogs(b *testing.B) {
 	m := newDialogUser(b)
 	_, known := m.sync("")
@@ -174,14 +173,13 @@ func BenchmarkDialogs(b *testing.B) {
 	}
 }
 
-// An app with 500 conversations requests everything that it shows when it starts. That must
-// leave its user most of their request budget.
+// The startup requests of an app with 500 conversations must leave most of the user's rate limit unused.
 func TestAppStart_UsesLittleOfRateLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	m := newDialogUser(t)
-	for _, id := range m.ids[dialogsOfOne/5:] { // In the others the user has many unread messages.
+	for _, id := range m.ids[dialogsOfOne/5:] { // The first fifth of the dialogs stay unread.
 		m.call("Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: id, RequestId: "read", Seq: 1 << 40})
 	}
 	pol, _ := policy.Profile("kaliu")
@@ -193,7 +191,7 @@ func TestAppStart_UsesLittleOfRateLimit(t *testing.T) {
 		if wait := requests.Take(user, &pol, now); wait > 0 {
 			t.Fatalf("the app has to wait for %v", wait)
 		}
-		r.Took = 0 // It depends on the machine, and on the race detector.
+		r.Took = 0 // The duration depends on the machine and the race detector.
 		requests.Charge(user, &pol, r, at)
 	}
 	m.sync("")

@@ -11,9 +11,8 @@ import (
 	"kith/actors/pb"
 )
 
-// BenchmarkErase measures how long it takes until nothing is left of a user with 500 dialogs who has
-// written every thousandth of the messages of a group. Run it with -benchtime 1000000x, for a group
-// with a million messages.
+// BenchmarkErase measures how long it takes to erase a user who has 500 dialogs and wrote one in every thousand
+// messages of a group. Run it with -benchtime 1000000x, for a group with a million messages.
 func BenchmarkErase(b *testing.B) {
 	m := newDialogUser(b)
 	group := m.call("Groups.Create", &pb.CreateGroupRequest{
@@ -56,7 +55,7 @@ func BenchmarkErase(b *testing.B) {
 	}
 }
 
-// erasure returns how many places were told to forget ann.
+// erasure returns the number of places that were told to erase ann's data.
 func (m *dialogUser) erasure() uint32 {
 	who := entity.Caller{Tenant: m.t, User: "ann", Number: entity.UserNumber(m.t, "ann")}
 	answer := make(chan entity.Result, 1)
@@ -71,5 +70,5 @@ type fakeBackend struct{}
 // Answer implements host.ExternalResolver.
 func (fakeBackend) Answer(q *entity.PendingAsk, done func()) {
 	q.Answer(q.Method.NewReply(), nil)
-	go done() // It ends when done returns.
+	go done() // The goroutine ends when done returns.
 }

@@ -137,7 +137,7 @@ func (s *benchServer) connect(loops int) {
 	for i := range pairs {
 		p := newPair(rules, i)
 		s.pairs = append(s.pairs, p)
-		l := s.loops[i%loops] // Both on the same loop, so that an answer is written where its message was received.
+		l := s.loops[i%loops] // Both users share a loop, so the loop that receives a message also writes the answer.
 		l.pairs = append(l.pairs, p)
 		for _, person := range p.Users {
 			c := &conn{loop: l, person: person}
@@ -153,7 +153,7 @@ func (s *benchServer) connect(loops int) {
 	s.send(2*pairs, 1)
 }
 
-// greet runs the scripts that precede the messages.
+// greet runs each client's setup script, which must finish before the client sends messages.
 func (s *benchServer) greet() {
 	for _, l := range s.loops {
 		l.do(func() {
@@ -267,8 +267,7 @@ func (v verifier) Verify(token string, _ netip.Addr) (entity.Caller, auth.Lease,
 	return entity.UserCaller(t, token, "phone"), auth.Lease{Expires: time.Now().Add(time.Hour)}, nil
 }
 
-// A loop takes the place of a socket event loop: only it uses its connections. It also
-// runs their clients.
+// A loop simulates a socket event loop. It has exclusive use of its connections, and also runs their clients.
 type loop struct {
 	server  *benchServer
 	wake    chan struct{}
@@ -276,7 +275,7 @@ type loop struct {
 	running sync.WaitGroup
 
 	hasDirty atomic.Bool
-	mu       sync.Mutex // guards what is below
+	mu       sync.Mutex // guards the fields below
 	dirty    []*conn
 	work     []func()
 
@@ -332,14 +331,14 @@ func (l *loop) do(f func()) {
 	<-over
 }
 
-// use lets clients write: their answers, and new messages for free slots.
+// use passes the pending output of each ready client to the server.
 func (l *loop) use() {
 	for len(l.ready) > 0 {
 		c := l.ready[len(l.ready)-1]
 		l.ready = l.ready[:len(l.ready)-1]
 		c.isReady = false
 		if out := c.person.TakeOutput(); len(out) > 0 {
-			c.receive(append([]byte{}, out...)) // The answers may give the person more to write.
+			c.receive(append([]byte{}, out...)) // The server's replies may make the client write more.
 		}
 		if err := c.person.Conversation().Send(); err != nil {
 			l.server.fail(err)
@@ -359,7 +358,7 @@ type conn struct {
 // A client is the client's side of a conn.
 type client struct{ *conn }
 
-// Write implements talk.Link.
+// Write implements simclient.Link.
 func (c client) Write(b []byte) error {
 	c.receive(b)
 	return nil
@@ -397,7 +396,7 @@ func (c *conn) mark() {
 	}
 }
 
-// receive does what package socket does with received bytes.
+// receive decodes frames and passes them to the session, as package socket does.
 func (c *conn) receive(b []byte) {
 	for len(b) > 0 {
 		m, n, err := c.frames.Next(b, maxMessage, maxMessage)

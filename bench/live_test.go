@@ -10,10 +10,11 @@ import (
 	"kith/actors/pb"
 )
 
-// BenchmarkLiveMove measures a point through the real host and store. Each asks the sender's rules about each member.
+// BenchmarkLiveMove measures a live location update through the real host and store. Each update checks the sender's
+// rules for every member.
 func BenchmarkLiveMove(b *testing.B) {
 	w := newLoginServer(b, 0)
-	w.hub.Registry.ByName("Live.Move").Pace = 0 // Otherwise all but the first would do nothing.
+	w.hub.Registry.ByName("Live.Move").Pace = 0 // Without this, every update after the first would be ignored.
 	number, _ := w.host.Tenant(tenant)
 	for _, c := range []struct{ members, sharing, near uint32 }{{2, 1, 0}, {2, 2, 100}, {20, 1, 0}, {200, 1, 0}, {200, 20, 100}} {
 		person := func(i uint32) entity.Caller {

@@ -22,10 +22,9 @@ import (
 	"kith/storage"
 )
 
-// BenchmarkLogin measures what connecting costs the server for a user with many
-// conversations, without the handshake of the socket and the verification of the token.
-// first: the first login since the server was started. again: a login on another
-// device. returning: a reconnect that sends the positions of all channels.
+// BenchmarkLogin measures the server's cost of connecting a user with many conversations, excluding the socket
+// handshake and token verification. The case "first" is the first login after a server start, "again" is a login on
+// another device, and "returning" is a reconnect that sends the positions of all channels.
 func BenchmarkLogin(b *testing.B) {
 	for _, conversations := range []int{0, 50, 200} {
 		w := newLoginServer(b, conversations)
@@ -62,7 +61,7 @@ type loginServer struct {
 	host  *host.Host
 	hub   *session.Hub
 	heard chan struct{}
-	reply []byte // to the last login
+	reply []byte // the reply to the last login
 }
 
 func newLoginServer(b *testing.B, conversations int) *loginServer {

@@ -19,8 +19,8 @@ import (
 
 var crowd = flag.Int("crowd", 20_000, "how many people are in the stadium of BenchmarkNearby")
 
-// BenchmarkNearby measures a page of people nearby as a city fills, through the real host and store. It is the same
-// page each time. `kith load nearby` measures those of many people, and moves.
+// BenchmarkNearby measures one page of people nearby as a city fills with users, through the real host and store. It
+// always requests the same page. `kith load nearby` measures the pages of many users, and location updates.
 func BenchmarkNearby(b *testing.B) {
 	w := newLoginServer(b, 0)
 	r := rand.New(rand.NewPCG(1, 1))
@@ -71,7 +71,8 @@ func BenchmarkNearby(b *testing.B) {
 	measure("Find there by interests", func(int) { w.call(fan, "Nearby.Find", &pb.FindNearbyRequest{}) })
 }
 
-// BenchmarkEncounter measures two reports of one word by people who have never met, with all that follows until they wait to be told.
+// BenchmarkEncounter measures the first encounter of two users: both report the same secret token, and the server
+// processes the reports up to the point where the users wait to be notified.
 func BenchmarkEncounter(b *testing.B) {
 	w := newLoginServer(b, 0)
 	number, _ := w.host.Tenant(tenant)

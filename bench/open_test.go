@@ -10,8 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// BenchmarkOpen measures how a direct conversation with a stranger is opened, until it has reached
-// the dialogs of both. 500 users open one at once, each with somebody else.
+// BenchmarkOpen measures opening a direct conversation with a stranger, until both users have the dialog. 500 users
+// open a conversation at once, each with a different peer.
 func BenchmarkOpen(b *testing.B) {
 	m := newDialogUser(b)
 	var used time.Duration

@@ -101,7 +101,7 @@ func BenchmarkSocketWrite(b *testing.B) {
 		b.Fatal(err)
 	}
 	over := make(chan struct{})
-	go func() { // Until out is closed.
+	go func() { // Runs until out is closed.
 		defer close(over)
 		for buf := make([]byte, 64<<10); err == nil; _, err = in.Read(buf) {
 		}

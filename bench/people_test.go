@@ -39,7 +39,7 @@ func BenchmarkPeople(b *testing.B) {
 		s := w.hub.Open(w, wire.JSON)
 		s.Receive([]byte(connect))
 		w.await(s, `"connect":`, 1)
-		time.Sleep(100 * time.Millisecond) // The presence of the user is written.
+		time.Sleep(100 * time.Millisecond) // Wait until the user's presence is written.
 		var all, end []string
 		for i, id := range ids {
 			all = append(all, fmt.Sprintf(`{"id":%d,"subscribe":{"channel":"p:%s"}}`, i+2, id))
@@ -68,8 +68,8 @@ func (w *loginServer) await(s interface{ Flush() bool }, what string, replies in
 	}
 }
 
-// BenchmarkMay measures one decision by user.May, as another entity asks for it. The user allows
-// invitations by contacts and has made an exception, so that all tables are read.
+// BenchmarkMay measures one permission check by user.May, as requested by another entity. The user allows invitations
+// from contacts and has one exception, so the check reads all tables.
 func BenchmarkMay(b *testing.B) {
 	w := newLoginServer(b, 1)
 	number, _ := w.host.Tenant(tenant)
@@ -85,7 +85,7 @@ func BenchmarkMay(b *testing.B) {
 	call := &entity.Call{Method: r.ByName("Groups.MayAdd"), To: friend.Ref(), Caller: me, Req: &pb.MayAddRequest{UserId: "friend0"}}
 	view := w.store.Snapshot()
 	turn := entity.Env{Now: time.Now(), Policy: benchPolicy(b)}
-	defer func() { _ = view.Close() }() // It only reads.
+	defer func() { _ = view.Close() }() // The view is read-only.
 	b.ReportAllocs()
 	began := cpuOf(b, syscall.RUSAGE_SELF)
 	for b.Loop() {

@@ -19,14 +19,14 @@ type fakePresence struct{}
 func (fakePresence) InRoom(entity.Ref, uint64) bool                             { return true }
 func (fakePresence) Occupants(entity.Ref, uint64, int) ([]entity.Occupant, int) { return nil, 0 }
 
-// BenchmarkRoom measures what is said in a room beside a message to a group, through the real host and store, one at a
-// time. Nobody listens: BenchmarkPublished in package session measures that.
+// BenchmarkRoom compares a room message with a group message, sent one at a time through the real host and store. There
+// are no subscribers: BenchmarkPublished in package session measures delivery.
 func BenchmarkRoom(b *testing.B) {
 	w := newLoginServer(b, 0)
 	w.host.Rooms = fakePresence{}
 	number, _ := w.host.Tenant(tenant)
 	for _, key := range []string{"room_messages_per_second", "speaker_messages_per_minute"} {
-		policy.KeyOf(key).Set(w.host.Policy(number), 1_000_000_000) // More than a configuration may say.
+		policy.KeyOf(key).Set(w.host.Policy(number), 1_000_000_000) // Above the configurable maximum.
 	}
 	me, _, _ := verifier(number).Verify("me", netip.Addr{})
 	group := w.call(me, "Groups.Create", &pb.CreateGroupRequest{RequestId: "group", Name: "team"}).(*pb.CreateGroupResponse).ConversationId

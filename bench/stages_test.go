@@ -56,7 +56,7 @@ const (
 
 var stageNames = [stages]string{"receive", "step", "take", "commit", "release", "flush"}
 
-// A stagedServer is a server in which the benchmark decides what runs when.
+// A stagedServer is a server whose work the benchmark schedules.
 type stagedServer struct {
 	core  *host.Core
 	conns []*stagedConn
@@ -69,7 +69,7 @@ type stagedServer struct {
 	cpu    [stages]time.Duration
 	allocs [stages]uint64
 	bytes  [stages]uint64
-	count  bool // count allocations instead of time, which is slow
+	count  bool // count allocations (slow) instead of measuring time
 }
 
 type job struct {
@@ -166,7 +166,7 @@ func (y *stagedServer) measure(b *testing.B, inFlight int) {
 	began := cpuOf(b, syscall.RUSAGE_SELF)
 	outside := time.Duration(0)
 	for i := range rounds {
-		y.count = i == rounds-1 // The last round.
+		y.count = i == rounds-1
 		outside += y.round(b, frames)
 	}
 	used := cpuOf(b, syscall.RUSAGE_SELF) - began - outside
@@ -212,7 +212,7 @@ func (y *stagedServer) round(b *testing.B, frames func(in []byte, p *simclient.U
 	return outside + cpuOf(b, rusageThread) - began
 }
 
-// receive does what package socket does with received bytes.
+// receive decodes frames and passes them to the session, as package socket does.
 func (l *stagedConn) receive(b *testing.B) {
 	for in := l.in; len(in) > 0; {
 		m, n, err := l.frames.Next(in, maxMessage, maxMessage)
@@ -224,7 +224,7 @@ func (l *stagedConn) receive(b *testing.B) {
 	}
 }
 
-// group takes everything that is waiting through the remaining stages.
+// group runs all pending jobs through the remaining stages.
 func (y *stagedServer) group(b *testing.B) {
 	y.stage(b, stepping, func() {
 		jobs := y.jobs
@@ -255,7 +255,6 @@ func (y *stagedServer) group(b *testing.B) {
 	})
 }
 
-// stage measures one stage.
 func (y *stagedServer) stage(b *testing.B, s stage, run func()) {
 	if y.count {
 		var before, after runtime.MemStats

@@ -152,7 +152,7 @@ func start(t *testing.T, cmd *exec.Cmd) io.Reader {
 	stdout, err := cmd.StdoutPipe()
 	must(t, err)
 	must(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Wait() }) // The end of the test kills it.
+	t.Cleanup(func() { _ = cmd.Wait() }) // The process is killed when the test ends.
 	return stdout
 }
 

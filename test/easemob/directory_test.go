@@ -14,7 +14,7 @@ import (
 	"kith/internal/service/easemob"
 )
 
-// The calls go to the host, because rate limits and password hashing would keep them from racing.
+// The test calls the host directly, because rate limits and password hashing would keep the calls from racing.
 func TestUserQuota_IsExactUnderRace(t *testing.T) {
 	t.Parallel()
 	a := newApp(t, "policy.tenant_users=12")

@@ -20,8 +20,8 @@ import (
 type app struct {
 	t      *testing.T
 	server *servertest.Server
-	name   string // of the tenant, and also its org
-	URL    string // of /{org}/{app}
+	name   string // the tenant's name, which is also its org
+	URL    string // ends in /{org}/{app}
 
 	clientID, secret, token string
 }

@@ -21,7 +21,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// A cloud is a server with the portal, and a payment provider that holds its webhooks.
+// A cloud is a server with the portal, and a fake payment provider that holds back webhooks until deliverEvents.
 type cloud struct {
 	*servertest.Server
 	t        *testing.T
@@ -177,7 +177,7 @@ func TestApps_RejectUnsafeSettings(t *testing.T) {
 }
 
 func TestDevelopers_AreIsolated(t *testing.T) {
-	c := start(t, "tenants.developers.profile=dev") // It has no export delay.
+	c := start(t, "tenants.developers.profile=dev") // This profile has no export delay.
 	dev, eve := c.signUp("devon"), c.signUp("evelyn")
 	shop := dev.create("shop")
 	for _, name := range []string{"shop", shop.id} {

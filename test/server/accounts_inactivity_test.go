@@ -13,7 +13,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// skippingClock lets the time of a running server pass, while connections and caches keep the machine's clock.
+// skippingClock lets a test advance a running server's time. Connections and caches still use the machine's clock.
 type skippingClock struct {
 	host.Clock
 	skipped atomic.Int64
@@ -70,7 +70,7 @@ func TestInactivity_EveryUseCounts(t *testing.T) {
 			must(t, err)
 		},
 	}
-	s.currentClient(t, "absent").call("Accounts.Get", "{}") // The last account has the last timer.
+	s.currentClient(t, "absent").call("Accounts.Get", "{}") // This account is created last, so its timer fires last.
 	s.AwaitSettled()
 	clock.skipDays(150)
 	for _, use := range uses {

@@ -58,7 +58,7 @@ func (w *aiFixture) callOK(user, method, format string, args ...any) servertest.
 	return w.Post(w.t, method, fmt.Sprintf(format, args...), bearer(w.DeviceToken(w.t, user, "app", time.Minute))...).Want(w.t, 200, "")
 }
 
-// chatBody returns a request with one question. Each of more is a further field.
+// chatBody returns a request with one question. more contains additional JSON fields.
 func chatBody(question string, more ...string) string {
 	quoted, _ := json.Marshal(question)
 	return `{` + strings.Join(append(more, `"model":"sage","messages":[{"role":"user","content":`+string(quoted)+`}]`), ",") + `}`
@@ -90,7 +90,7 @@ func (w *aiFixture) writeChat(c net.Conn, body string, who []string) {
 	must(w.t, err)
 }
 
-// readResponse waits for the header, which comes with the first piece.
+// readResponse waits for the response header, which arrives with the first chunk of the answer.
 func (w *aiFixture) readResponse(c net.Conn) *http.Response {
 	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
 	must(w.t, err)
@@ -112,12 +112,12 @@ func (w *aiFixture) await(what string, is func() bool) {
 	}
 }
 
-// awaitEnding waits until no request is open at the model, and ann's record has an ending.
+// awaitEnding waits until the model has no open request, and ann's latest usage record has the given ending.
 func (w *aiFixture) awaitEnding(ending string) {
 	w.t.Helper()
 	w.await("the end of the request at the model", func() bool { return w.model.Open() == 0 })
 	w.await("the ending "+ending, func() bool {
-		usage, err := w.Call("ann", "Assistants.Usage", `{"limit":1}`) // It can miss a short write timeout.
+		usage, err := w.Call("ann", "Assistants.Usage", `{"limit":1}`) // A short write timeout can make this call fail.
 		return err == nil && strings.Contains(usage, `"ending":"`+ending+`"`)
 	})
 }
@@ -132,7 +132,7 @@ func scriptedModel(h http.HandlerFunc) *fake.Server {
 	}}
 }
 
-// streamDeltas returns a handler that sends some deltas as a stream, and then the rest.
+// streamDeltas returns a handler that streams each delta as an event, and then writes rest unchanged.
 func streamDeltas(rest string, deltas ...string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
@@ -148,7 +148,7 @@ const modelDone = "data: [DONE]\n\n"
 
 var manyWords = `{"content":"` + strings.Repeat("word ", 100) + `"}`
 
-// streamThenStall says something, and then nothing until the server hangs up.
+// streamThenStall streams some text, and then stalls until the server disconnects.
 func streamThenStall(w http.ResponseWriter, r *http.Request) {
 	streamDeltas("", manyWords)(w, r)
 	<-r.Context().Done()
@@ -291,7 +291,8 @@ func TestAIAPI_DropsClientThatDoesNotRead(t *testing.T) {
 	t.Parallel()
 	w := newAIFixture(t, scriptedModel(func(w http.ResponseWriter, r *http.Request) {
 		for r.Context().Err() == nil {
-			streamDeltas("", `{"content":"a"}`)(w, r) // Each byte becomes a chunk of 200, so the buffers are full long before the limit.
+			// Each byte becomes a 200-byte chunk, so the buffers fill long before the answer reaches its size limit.
+			streamDeltas("", `{"content":"a"}`)(w, r)
 		}
 	}))
 	w.restartWith("http.write_timeout=1s")
@@ -394,9 +395,10 @@ func TestAIAPI_ModeratesInputAndOutput(t *testing.T) {
 		`{"model":"sage","messages":[{"role":"assistant","tool_calls":[{"function":{"arguments":` + hidden + `}}]}]}`,
 		chatBody("a", `"tools":[{"type":"function","function":{"name":"f","parameters":{"description":"\u006diracle pills"}}}]`),
 		chatBody("a", `"response_format":{"json_schema":{"description":"miracle pills"}}`),
-		// Go has no such number.
+		// 1e999 overflows a float64.
 		chatBody("a", `"response_format":{"maximum":1e999,"description":"\u006diracle pills"}`),
-		`{"model":"sage","messages":[{"role":"assistant","tool_calls":[{"function":{"arguments":"[NaN,\"\\u006diracle\\npills\"]"}}]}]}`, // Python reads this.
+		// NaN is invalid JSON, but Python accepts it.
+		`{"model":"sage","messages":[{"role":"assistant","tool_calls":[{"function":{"arguments":"[NaN,\"\\u006diracle\\npills\"]"}}]}]}`,
 	} {
 		w.Post(t, "chat/completions", body, w.ann...).Want(t, 400, "content_filter")
 	}
@@ -419,7 +421,8 @@ func TestAIAPI_ModeratesUnescapedJSON(t *testing.T) {
 	answers := []http.HandlerFunc{
 		streamDeltas(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
 		streamDeltas(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
-		streamDeltas(modelDone, `{"content":"[\"\\fake pills\"]"}`), // People read the letter of an escape.
+		// A person reads "\fake" as "fake", although \f is an escape.
+		streamDeltas(modelDone, `{"content":"[\"\\fake pills\"]"}`),
 	}
 	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		answers[n/2](w, r)
@@ -435,7 +438,7 @@ func TestAIAPI_ModeratesUnescapedJSON(t *testing.T) {
 	}
 }
 
-// A program can ask for JSON in its question.
+// A client can ask for JSON in the prompt, without setting response_format.
 func TestAIAPI_ModeratesEscapesWithoutResponseFormat(t *testing.T) {
 	t.Parallel()
 	answers := []http.HandlerFunc{
@@ -492,5 +495,5 @@ func TestAIAPI_RejectsTooManyJSONValues(t *testing.T) {
 	if got := w.Post(t, "chat/completions", calls, w.ann...); got.StatusCode != 400 || !strings.Contains(got.Text, "values") {
 		t.Errorf("got %d %.200s, want it refused", got.StatusCode, got.Text)
 	}
-	w.chat(strings.Repeat(`",[{\`, 20_000)).Want(t, 200, "") // In a text these do not count.
+	w.chat(strings.Repeat(`",[{\`, 20_000)).Want(t, 200, "") // JSON punctuation inside a string does not count.
 }

@@ -187,7 +187,7 @@ func TestAssistants_TranslationNeedsQuotedUsersPermission(t *testing.T) {
 	}
 	must(t, translates("dan", group, answer.Seq))
 	servertest.WantError(t, "for somebody who is blocked", translates("bob", group, answer.Seq), "may quote")
-	answer = a.mention(t, "ann", group, 0, "is my rash dangerous?") // It can repeat only its question.
+	answer = a.mention(t, "ann", group, 0, "is my rash dangerous?") // This answer can quote only ann's question.
 	a.callOK(t, "ann", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
 	copied := a.SendText(t, "bob", other, "look") + 1
 	a.forward(t, "bob", group, answer.Seq, other)

@@ -13,10 +13,11 @@ import (
 	"kith/internal/llm/fake"
 )
 
-// moderationWebhook returns the settings for a webhook that reviews. down says whether it gives no verdict on a text.
+// moderationWebhook starts a moderation webhook and returns its settings. The webhook gives no verdict on a text for
+// which down returns true.
 func moderationWebhook(t *testing.T, down func(text string) bool) []string {
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if body, _ := io.ReadAll(r.Body); !down(string(body)) { // Without the body, the test fails.
+		if body, _ := io.ReadAll(r.Body); !down(string(body)) { // A read error makes the test fail.
 			fmt.Fprintf(w, `{"blocked":%v}`, strings.Contains(string(body), "poison"))
 		}
 	}))
@@ -106,7 +107,7 @@ func TestEgress_ProviderChangeEndsConsent(t *testing.T) {
 	open := a.askUntilStreaming(t, "Hello")
 	a.Close(t)
 	a.testServer = startServer(t, a.dir, append(a.settings, "assistants.ask.provider=Second Ltd")...)
-	a.ask(t, "Hello?") // That also begins the open one again.
+	a.ask(t, "Hello?") // The new question also restarts the unfinished answer.
 	if got := a.awaitAnswer(t, a.chat, open); given() != 1 || len(model.Requests()) != 1 || got.Label.Ending != "NO_CONSENT" {
 		t.Errorf("%d consents hold, %d requests have left, and the open answer is %+v; want only that to translation, 1 and NO_CONSENT",
 			given(), len(model.Requests()), got)

@@ -30,7 +30,7 @@ func TestAssistants_RecommendationsRespectPrivacy(t *testing.T) {
 	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
 	wantContains(t, "the model input after its author has forbidden it", ask(), "Harbour Paddlers", "!open day", "!recommended_source")
 
-	// Whoever names the posts themselves gets no further.
+	// A grant that lists the posts explicitly gives no additional access.
 	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"EVERYBODY"}`)
 	a.callOK(t, "ann", "Assistants.Grant",
 		`{"assistant":%q,"scope":"MESSAGES","messages":[{"conversation_id":%s,"seq":%d},{"conversation_id":%[2]s,"seq":%[4]d}]}`,

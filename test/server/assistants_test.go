@@ -72,7 +72,7 @@ func (a *assistantFixture) createConversation(t *testing.T, user, method, reques
 	return made.ID
 }
 
-// createGroup returns a new group of ann that others have joined.
+// createGroup has ann create a group and the other users join it. It returns the conversation ID.
 func (a *assistantFixture) createGroup(t *testing.T, others ...string) json.Number {
 	t.Helper()
 	id := a.createConversation(t, "ann", "Groups.Create", `{"name":"Paddlers","join_rule":"OPEN"}`)
@@ -94,7 +94,8 @@ func (a *assistantFixture) grant(t *testing.T, conversation json.Number) json.Nu
 
 func (a *assistantFixture) await(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(servertest.Timeout + 10*time.Second); !done(); time.Sleep(10 * time.Millisecond) { // A nudge takes 10 s.
+	// The extra 10 s allow for the retry of an interrupted answer.
+	for deadline := time.Now().Add(servertest.Timeout + 10*time.Second); !done(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("waited in vain until %s", what)
 		}
@@ -116,7 +117,7 @@ func (a *assistantFixture) awaitAnswer(t *testing.T, in json.Number, question ui
 			}
 			if json.Unmarshal(e["body"], &sent) == nil && sent.ReplyTo == question && sent.Generated != nil {
 				m := generatedMessage{Text: sent.Content.Text.Text}
-				// They are checked below.
+				// Errors are ignored, because the values are checked below.
 				_ = json.Unmarshal(e["seq"], &m.Seq)
 				_ = json.Unmarshal(sent.Generated, &m.Label)
 				found = append(found, m)
@@ -255,7 +256,7 @@ func TestAssistants_TruncateEndlessAnswer(t *testing.T) {
 	operator := server.Operator{Node: a.Node}
 	ann, err := operator.Person("demo", "ann")
 	must(t, errors.Join(err, operator.Export(&file, ann, "en")))
-	if copied := unzip(t, file.Bytes()); len(copied) < 2*len(whole) { // As a page, and as JSON.
+	if copied := unzip(t, file.Bytes()); len(copied) < 2*len(whole) { // The export has the answer as HTML and as JSON.
 		t.Errorf("her copy has %d bytes, so it lacks most of the answer", len(copied))
 	}
 }
@@ -268,7 +269,7 @@ func TestAssistants_RetryOnlyTransientFailures(t *testing.T) {
 	piece := `data: {"choices":[{"index":0,"delta":{"content":"` + strings.Repeat("first try ", 40) + `"}}]}` + "\n\n"
 	stream := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
-		_, _ = io.WriteString(w, piece) // The test sees whether it has arrived.
+		_, _ = io.WriteString(w, piece) // The test checks whether the text arrives.
 		w.(http.Flusher).Flush()
 	}
 	for name, c := range map[string]struct {
@@ -459,7 +460,7 @@ func TestAssistants_RereadGroupAnswerOnlyWithGrant(t *testing.T) {
 func TestAssistants_ModerateReferencedMessages(t *testing.T) {
 	t.Parallel()
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // Without it, the test fails.
+		body, _ := io.ReadAll(r.Body) // A read error makes the test fail.
 		wantContains(t, "what the reviewer has got", string(body), "!paddles")
 		fmt.Fprintf(w, `{"blocked":%v}`, strings.Contains(string(body), "poison"))
 	}))

@@ -29,7 +29,7 @@ func (s *testServer) storeCanaries(t *testing.T) {
 	s.AwaitSettled()
 }
 
-// secretCanaries returns the node's token signing key and store secret, in the forms that files have them in.
+// secretCanaries returns the node's token signing key and store secret, encoded as they would appear in files.
 func (s *testServer) secretCanaries(t *testing.T) []string {
 	t.Helper()
 	text, err := s.DB.Keys().ReadSecret(auth.OwnKeyPath(s.Dir, "demo"))
@@ -94,7 +94,7 @@ func TestAtRest_NoCanaryInServerOrBackup(t *testing.T) {
 	for _, name := range []string{"rows-in-wal", "rows-in-tables"} {
 		backup, _ := s.backUp(t, name)
 		wantInFiles(t, backup, messageCanary, objectCanary)
-		wantUnreadable(t, s.Dir, canaries) // It contains the backups.
+		wantUnreadable(t, s.Dir, canaries) // The data directory contains the backups.
 		wantInFiles(t, s.Config.FilesDir(), objectCanary, uploadCanary)
 		s.Close(t)
 		for dir, canary := range canariesByDir {

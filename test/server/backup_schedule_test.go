@@ -19,7 +19,7 @@ import (
 
 const dailyBackups = "backup.schedule=@every 24h"
 
-// awaitBackups waits until the server lists that many backups, and returns them.
+// awaitBackups waits until the server lists count backups, and returns them.
 func (s *testServer) awaitBackups(t *testing.T, count int) (all []backup.Info) {
 	t.Helper()
 	servertest.Eventually(t, fmt.Sprint("there are ", count, " backups"), func() bool {
@@ -42,7 +42,7 @@ func TestBackupSchedule_SurvivesRestartAndExpires(t *testing.T) {
 	s.backUp(t, "named")
 	s.Close(t)
 
-	s = startServerLater(t, s.Dir, 26*time.Hour, dailyBackups) // It missed a run.
+	s = startServerLater(t, s.Dir, 26*time.Hour, dailyBackups) // The server missed a scheduled backup.
 	s.awaitBackups(t, 3)
 	s.Close(t)
 
@@ -54,7 +54,7 @@ func TestBackupSchedule_SurvivesRestartAndExpires(t *testing.T) {
 		t.Errorf("the metric is %v, want %v and an overdue backup", at, last.At.Unix())
 	}
 	s.backUp(t, "")
-	s.backUp(t, "") // Usually within the same second.
+	s.backUp(t, "") // Both backups usually start within the same second.
 	if all := s.awaitBackups(t, 3); all[2].Name != "named" {
 		t.Errorf("the backups are %+v, want two new ones and the named one", all)
 	}
@@ -128,7 +128,7 @@ func TestBackup_RestoresFromS3OnNewMachine(t *testing.T) {
 	saved := cli.UnlockFlags{KeyFiles: []string{filepath.Join(data, datadir.Keys, datadir.EncryptionKeyFile)}}
 	must(t, (&cli.VerifyCmd{StoreFlags: flags, UnlockFlags: saved, Dir: location}).Execute(&out, &out))
 	must(t, (&cli.RestoreCmd{StoreFlags: flags, Src: location, Dest: data}).Execute(&out, &out))
-	again := startServer(t, data) // Without the bucket, so the restore must have brought the erasure list.
+	again := startServer(t, data) // This server has no bucket, so the restore must have copied the erasure list.
 	if card := again.annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {
 		t.Errorf("bob sees %s, want an erased user", card)
 	}

@@ -18,7 +18,7 @@ import (
 	"kith/internal/cli"
 )
 
-// epoch is what the server says of a conversation's log.
+// epoch returns the epoch of a conversation's log.
 func (s *testServer) epoch(t *testing.T, conversation json.Number) string {
 	t.Helper()
 	number, _ := s.Host.Tenant("demo")
@@ -34,8 +34,8 @@ func (s *testServer) epoch(t *testing.T, conversation json.Number) string {
 	return p.Epoch
 }
 
-// A backup is taken while people talk. What is made of it has everything that was
-// acknowledged before, no holes, and another epoch.
+// A backup is taken while messages are being sent. The restored server must have every message that was acknowledged
+// before the backup, no gaps in the log, and a new epoch.
 func TestBackup_UnderLoadIsRestorable(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
@@ -104,10 +104,10 @@ func TestBackup_UnderLoadIsRestorable(t *testing.T) {
 		t.Errorf("the epoch is %s still", epoch)
 	}
 	again.Close(t)
-	must(t, (&cli.VerifyCmd{Dir: data, Most: 10}).Execute(&out, &out)) // Dense, too.
+	must(t, (&cli.VerifyCmd{Dir: data, Most: 10}).Execute(&out, &out)) // Also checks that the logs have no gaps.
 }
 
-// Whatever the shell thinks of new files, and whatever was there before.
+// The permissions must depend neither on the umask nor on the directory's earlier state.
 func TestDataDir_IsPrivateWithAnyUmask(t *testing.T) {
 	// Not parallel: it changes the umask.
 	defer syscall.Umask(syscall.Umask(0))
@@ -121,7 +121,7 @@ func TestDataDir_IsPrivateWithAnyUmask(t *testing.T) {
 		}
 		info, err := f.Info()
 		if os.IsNotExist(err) {
-			return nil // The server has just renamed it.
+			return nil // The server has just renamed the file.
 		}
 		if err == nil && info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s has mode %v", path, info.Mode())

@@ -97,7 +97,7 @@ func TestBudget_BotsSpendTheirOwners(t *testing.T) {
 	wantOverBudget(t, "a new bot", setCommands(newBot("third_bot"), "aa"))
 	s.SendText(t, "ann", direct, "hello")
 
-	// Anyone can keep a bot busy, so the owner has a quarter of the budget left.
+	// Any user can make a bot spend its owner's budget, so a quarter of the budget is reserved for the owner.
 	saved := json.Number(eve.call("SavedMessages.Open", "{}").Field("conversation_id"))
 	s.SendText(t, "eve", saved, "my own message")
 	sendUntilRefused(t, eve, saved.String(), 4)

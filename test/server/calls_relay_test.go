@@ -129,7 +129,7 @@ func TestCallRelay_LimitsCallsPerUser(t *testing.T) {
 		s.MustCall(t, "ann", "Directs.Open", fmt.Sprintf(`{"user_id":"friend%d"}`, i), &direct)
 		s.MustCall(t, fmt.Sprint("friend", i), "Directs.Open", `{"user_id":"ann"}`, &direct)
 		call := s.joinCall(t, direct.ID, "ann")
-		s.relayAccess(t, "ann", call) // A renewal is not another call.
+		s.relayAccess(t, "ann", call) // A renewal does not count as another call.
 		all = append(all, s.relayAccess(t, "ann", call))
 	}
 	_, err := all[0].allocate(t)

@@ -42,7 +42,7 @@ func wantNoCallResidue(t *testing.T, logs string, nodes ...*testServer) {
 	s.SendText(t, "ann", direct, plainText)
 	s.SendText(t, "bob", direct, plainText)
 	s.Log.Debug("the search must find this line", "text", plainText)
-	conversation, _ := direct.Int64() // It is a number.
+	conversation, _ := direct.Int64() // The ID is always an integer.
 
 	ann := s.joinCanaryCall(t, "ann", uint64(conversation))
 	bob := nodes[len(nodes)-1].joinCanaryCall(t, "bob", uint64(conversation))

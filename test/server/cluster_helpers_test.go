@@ -44,7 +44,7 @@ func (s *testServer) invite(t *testing.T) []string {
 	return []string{"cluster.listen=" + servertest.UniqueAddr(), "cluster.join=" + i.Join}
 }
 
-// addTwoNodes adds two nodes to a single server, and returns when all have a vote.
+// addTwoNodes adds two nodes to a single server, and waits until all three are voters.
 func (s *testServer) addTwoNodes(t *testing.T, set ...string) (b, c *testServer) {
 	t.Helper()
 	name := s.Config.Cluster.Name[0]
@@ -54,7 +54,7 @@ func (s *testServer) addTwoNodes(t *testing.T, set ...string) (b, c *testServer)
 	return b, c
 }
 
-// startCluster starts three nodes and waits until each of them has a vote.
+// startCluster starts three nodes and waits until all three are voters.
 func startCluster(t *testing.T, set ...string) (a, b, c *testServer) {
 	t.Helper()
 	a = startNode(t, t.TempDir(), "a", set...)
@@ -87,7 +87,7 @@ func (s *testServer) awaitReady(t *testing.T) *testServer {
 	return s
 }
 
-// restart starts a stopped node with its folder and its name.
+// restart starts a stopped node with the same data directory and name.
 func (s *testServer) restart(t *testing.T, set ...string) *testServer {
 	t.Helper()
 	return startNode(t, s.Dir, s.Config.Cluster.Name, set...)
@@ -113,7 +113,7 @@ func (s *testServer) wantEqualStores(t *testing.T, nodes int) {
 	}
 }
 
-// awaitFailure waits for the error that ends a node, and stops it.
+// awaitFailure waits for a node's fatal error, stops the node, and returns the error.
 func (s *testServer) awaitFailure(t *testing.T) error {
 	t.Helper()
 	select {
@@ -170,9 +170,10 @@ func nextEvent[T any, Body interface {
 	}
 }
 
-// sendNumbered sends numbered texts without request ids, until stop returns how many were acknowledged.
+// sendNumbered sends numbered texts without request IDs until stop is called. stop returns the number of acknowledged
+// messages.
 func (l *tcpDevice) sendNumbered(t *testing.T, in json.Number) (stop func() int) {
-	id, _ := in.Int64() // It is a number.
+	id, _ := in.Int64() // The ID is always an integer.
 	ctx, cancel := context.WithCancel(context.Background())
 	var talking sync.WaitGroup
 	sent := 0

@@ -21,7 +21,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// This file is about a node that has not heard yet of what another one has done.
+// These tests cover a node that lags behind the rest of its cluster.
 
 // pausableWriter writes only while its lock is not held.
 type pausableWriter struct {
@@ -35,7 +35,7 @@ func (h pausableWriter) Write(b []byte) (int, error) {
 	return h.Writer.Write(b)
 }
 
-// startClusterWithLag starts a cluster that a leads. While lag is locked, what the others send to c is held up.
+// startClusterWithLag starts a cluster with node a as the leader. While lag is locked, traffic to node c is paused.
 func startClusterWithLag(t *testing.T) (a, c *testServer, lag *sync.RWMutex) {
 	front, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
@@ -73,7 +73,7 @@ func TestCluster_LaggingNodeRejectsSignedOutDevice(t *testing.T) {
 	t.Parallel()
 	a, c, lag := startClusterWithLag(t)
 	id := a.OpenDirect(t)
-	in, _ := id.Int64() // It is a number.
+	in, _ := id.Int64() // The ID is always an integer.
 	thief := c.connect(t, "ann", "stolen")
 	must(t, thief.Call(t.Context(), "Messages.Send", &pb.SendRequest{ConversationId: uint64(in), Content: pb.TextContent("mine")}, &pb.SendResponse{}))
 	lag.Lock()
@@ -83,7 +83,7 @@ func TestCluster_LaggingNodeRejectsSignedOutDevice(t *testing.T) {
 		sent <- thief.Call(t.Context(), "Messages.Send",
 			&pb.SendRequest{ConversationId: uint64(in), Content: pb.TextContent("by the thief")}, &pb.SendResponse{})
 	}()
-	time.Sleep(300 * time.Millisecond) // If the call comes later, it is refused all the more.
+	time.Sleep(300 * time.Millisecond) // If the call arrives after this pause, it must still be rejected.
 	lag.Unlock()
 	_ = servertest.Receive(t, sent)
 	a.SendText(t, "bob", id, "after")
@@ -103,7 +103,7 @@ func TestClusterFiles_MissedDeletionIsApplied(t *testing.T) {
 	servertest.Eventually(t, "c has no leader", func() bool { return c.Host.Ready() != nil })
 	a.erase(t, "ann")
 	awaitObjects(t, a.Config.FilesDir())
-	time.Sleep(6 * time.Second) // The request to delete it is given up.
+	time.Sleep(6 * time.Second) // Wait until the request to delete the object times out.
 	lag.Unlock()
 	awaitObjects(t, c.Config.FilesDir())
 }
@@ -120,7 +120,7 @@ func TestClusterFiles_CompletedUploadIsNotOverwritten(t *testing.T) {
 	b.clientFor(t, "mal").patch(ref, 0, file).Want(t, 204, "")
 	_, err := late.Write(other[len(other)-1:])
 	must(t, err)
-	_, err = io.ReadFull(late, make([]byte, 1)) // Its answer begins.
+	_, err = io.ReadFull(late, make([]byte, 1)) // Wait for the response to the late request.
 	must(t, err)
 	for _, s := range []*testServer{a, b, c} {
 		s.clientFor(t, "mal").wantFile("/v1/files/"+ref, file)
@@ -141,7 +141,7 @@ func TestClusterFiles_ReconnectedNodeCountsOnlyWithAllFiles(t *testing.T) {
 	lag.Lock()
 	servertest.Eventually(t, "c has no leader", func() bool { return c.Host.Ready() != nil })
 	incoming := filepath.Join(c.Config.FilesDir(), datadir.Uploads, "incoming")
-	// It cannot fetch.
+	// Delete c's copy of the object, and prevent c from fetching it again.
 	must(t, errors.Join(os.Remove(objectFiles(t, c.Config.FilesDir())["dear bob"]), os.RemoveAll(incoming),
 		os.WriteFile(incoming, nil, 0o600)))
 	servertest.Eventually(t, "a knows that", func() bool {
@@ -158,7 +158,7 @@ func TestClusterFiles_CorruptFileIsReplaced(t *testing.T) {
 	t.Parallel()
 	a, b, c := startCluster(t)
 	var contents []string
-	for i := range 8 { // The others are asked in any order.
+	for i := range 8 { // Use several files, because the node asks its peers in no fixed order.
 		contents = append(contents, fmt.Sprint("dear bob ", i))
 		a.Upload(t, "ann", "letter", contents[i])
 	}
@@ -170,7 +170,8 @@ func TestClusterFiles_CorruptFileIsReplaced(t *testing.T) {
 			flipMiddleBit(t, path)
 		}
 	}
-	_ = (&cli.FilesCheckCmd{AdminFlags: a.adminFlags(), Read: true}).Execute(io.Discard) // It finds them.
+	// The check is expected to report the damaged objects.
+	_ = (&cli.FilesCheckCmd{AdminFlags: a.adminFlags(), Read: true}).Execute(io.Discard)
 	awaitObjects(t, a.Config.FilesDir(), contents...)
 	servertest.Eventually(t, "the warning ends", func() bool { return a.Files.LossWarning() == nil })
 }
@@ -185,7 +186,7 @@ func TestClusterFiles_NodeReportsMissingFile(t *testing.T) {
 		return slices.ContainsFunc(b.Host.Status().Nodes, func(n cluster.NodeStatus) bool { return n.Name == "c" && n.Running && n.HasFiles })
 	}
 	servertest.Eventually(t, "it has looked", hasFiles)
-	time.Sleep(time.Second) // It looks again for each node that it meets.
+	time.Sleep(time.Second) // Node c checks its files again for each peer that it connects to.
 	a.Upload(t, "ann", "letter", "dear bob")
 	servertest.Eventually(t, "it says that it lacks files", func() bool { return !hasFiles() })
 }

@@ -25,7 +25,8 @@ import (
 
 func (s *testServer) clusterStatus() string {
 	var out bytes.Buffer
-	_ = (&cli.ClusterStatusCmd{ClusterFlags: s.clusterFlags()}).Execute(&out) // It prints also when it fails.
+	// The command prints the status even if it fails.
+	_ = (&cli.ClusterStatusCmd{ClusterFlags: s.clusterFlags()}).Execute(&out)
 	return out.String()
 }
 
@@ -33,7 +34,7 @@ func (s *testServer) recoverCluster(answer string) error {
 	return (&cli.ClusterRecoverCmd{Flags: servertest.Flags(s.Dir, "cluster.name="+s.Config.Cluster.Name)}).Execute(strings.NewReader(answer), io.Discard)
 }
 
-// overwriteDir gives the files of a folder the contents of those in another, as a snapshot of a disk does.
+// overwriteDir replaces the contents of dir with the files of another directory, like restoring a disk snapshot.
 func overwriteDir(t *testing.T, dir, with string) {
 	t.Helper()
 	for _, path := range filesIn(dir) {
@@ -83,7 +84,7 @@ func TestClusterJoin_RejectsInvalidDataDirs(t *testing.T) {
 	_, err = tryStartNode(t, t.TempDir(), "c", join[0])
 	servertest.WantError(t, "an empty folder without an invitation", err, "set cluster.join")
 
-	c = startNode(t, t.TempDir(), "c", join...) // It takes the place of the old one.
+	c = startNode(t, t.TempDir(), "c", join...) // The new node replaces the old node c.
 	awaitHealthy(t, a, b, c)
 	if c.History(t, id)[seq] != "this week" {
 		t.Error("the new node lacks a message")
@@ -130,7 +131,7 @@ func TestCluster_IgnoresForeignNodeAtOldAddress(t *testing.T) {
 	}
 }
 
-// With c away for the purge, a drops its log. Then b goes, so that c has to get its copy without a leader.
+// Node a purges its Raft log while c is down. Then b stops, so c must fetch a snapshot while there is no leader.
 func TestCluster_NodeFarBehindFetchesSnapshot(t *testing.T) {
 	t.Parallel()
 	cfg := servertest.Config(t, t.TempDir(), "cluster.name=a")
@@ -251,7 +252,7 @@ func TestClusterJoin_BySecretSharesNewTenant(t *testing.T) {
 	all[0].wantEqualStores(t, 3)
 }
 
-// setContract writes into a stopped node what all nodes of its cluster know.
+// setContract sets the cluster's contract version in the roster of a stopped node.
 func (s *testServer) setContract(t *testing.T, contract int) {
 	t.Helper()
 	db := servertest.OpenStore(t, s.Dir)
@@ -261,7 +262,7 @@ func (s *testServer) setContract(t *testing.T, contract int) {
 	must(t, errors.Join(db.Commit([]entity.Write{entity.ClusterRow("roster", roster)}), db.Close()))
 }
 
-// To a cluster with the contract 0, all methods are new. An upgrade between two programs is tested in docs/example.
+// With contract version 0, every method counts as new. docs/example tests an upgrade between two real binaries.
 func TestCluster_NewMethodsWaitForLastUpgrade(t *testing.T) {
 	t.Parallel()
 	a, b, c := startCluster(t)
@@ -273,7 +274,7 @@ func TestCluster_NewMethodsWaitForLastUpgrade(t *testing.T) {
 	a.restart(t)
 	b = b.restart(t)
 	b.awaitReady(t)
-	time.Sleep(time.Second) // The leader looks at the versions several times.
+	time.Sleep(time.Second) // Let the leader check the versions several times.
 	_, err := b.Call("ann", "Profiles.Change", `{"first_name":"Ann"}`)
 	servertest.WantError(t, "a new method", err, "until all nodes of the cluster are upgraded")
 	c = c.restart(t)
@@ -324,7 +325,8 @@ func TestClusterRecover_StopsReturningNodes(t *testing.T) {
 	}
 }
 
-// As after a restore, the last cluster has the key of the lost nodes, and does not know them.
+// After two recoveries, the cluster shares its key with the lost nodes but has no record of them. A restore has the
+// same effect.
 func TestClusterStatus_WarnsOfTwoClustersWithOneKey(t *testing.T) {
 	t.Parallel()
 	a, b, c := startCluster(t)
@@ -357,7 +359,7 @@ func TestClusterRemove_HandsOverFiles(t *testing.T) {
 	a.Upload(t, "ann", "letter", "dear bob")
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
 	for _, path := range filesIn(c.Config.FilesDir()) {
-		must(t, os.RemoveAll(path)) // As if it had been away.
+		must(t, os.RemoveAll(path)) // Simulate a node that was down during the uploads.
 	}
 	for _, s := range []*testServer{a, b} {
 		must(t, c.Host.Remove(s.Config.Cluster.Name))

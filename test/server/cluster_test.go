@@ -18,7 +18,7 @@ import (
 
 // These tests check that a cluster looks like one server to its users. Operator commands are in cluster_operator_test.go.
 
-// wantNumbered checks that a device gets the numbered texts of talk, once and in order.
+// wantNumbered checks that a device receives the texts from sendNumbered exactly once and in order.
 func (l *tcpDevice) wantNumbered(t *testing.T, s *testServer, sent int) {
 	t.Helper()
 	for i := range sent {
@@ -101,7 +101,7 @@ func TestCluster_EveryNodeServesEveryFeature(t *testing.T) {
 	} {
 		t.Run(name, try)
 	}
-	for _, leader := range []*testServer{b, c, a} { // Webhooks move with the lead.
+	for _, leader := range []*testServer{b, c, a} { // Webhook delivery moves to each new leader.
 		leader.makeLeader(t)
 		text := "for the hook of " + leader.Config.Cluster.Name
 		c.SendText(t, "ann", id, text)
@@ -182,7 +182,7 @@ func TestCluster_ErasureLeavesNoResidue(t *testing.T) {
 	}
 	b.erase(t, "ann")
 	a.AwaitSettled()
-	c = c.restart(t).awaitReady(t) // It was away for the erasure.
+	c = c.restart(t).awaitReady(t) // Node c was down during the erasure.
 	for _, s := range []*testServer{a, b, c} {
 		awaitObjects(t, s.Config.FilesDir())
 	}

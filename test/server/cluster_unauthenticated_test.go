@@ -31,7 +31,7 @@ func TestClusterJoin_SurvivesUnauthenticatedFlood(t *testing.T) {
 	a := startNode(t, t.TempDir(), "a")
 	join := a.invite(t)
 	var last net.Conn
-	for range 300 { // More than members may have.
+	for range 300 { // More than the connection limit for cluster members.
 		last = stallJoinRequest(t, a.Host.Status().Nodes[0].Address)
 	}
 	b := startNode(t, t.TempDir(), "b", join...).awaitReady(t)

@@ -23,7 +23,7 @@ func TestClusterFiles_DiscardUnacknowledgedChunk(t *testing.T) {
 			onA.patch(ref, half, file[half:]).Want(t, 204, "")
 		},
 		"a third node asks one that has refused it": func(t *testing.T, onA, onB, onC httpClient, ref string, file []byte) {
-			for i := range 8 { // It asks them in any order.
+			for i := range 8 { // Repeat, because node c asks its peers in no fixed order.
 				refused(onA, ref, i*100)
 				onB.patch(ref, i*100, file[i*100:][:50]).Want(t, 204, "")
 				onC.patch(ref, i*100+50, file[i*100+50:][:50]).Want(t, 204, "")
@@ -37,7 +37,7 @@ func TestClusterFiles_DiscardUnacknowledgedChunk(t *testing.T) {
 			onB.patch(ref, 0, file[:half]).Want(t, 204, "")
 			must(t, conn.(*net.TCPConn).CloseWrite())
 			must(t, conn.SetReadDeadline(time.Now().Add(servertest.Timeout)))
-			_, err := io.ReadFull(conn, make([]byte, 1)) // The node is done with it.
+			_, err := io.ReadFull(conn, make([]byte, 1)) // Wait until node a has finished the request.
 			must(t, err)
 			offset := onA.offset(ref)
 			onA.patch(ref, offset, file[offset:]).Want(t, 204, "")

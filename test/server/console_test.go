@@ -77,7 +77,7 @@ func (p *consoleClient) request(path, body string, into ...any) string {
 
 var hookSecret = "whsec_" + strings.Repeat("abcd", 8)
 
-// setFailingWebhook gives the tenant a webhook that fails, and repeats what it was sent.
+// setFailingWebhook gives the tenant a webhook that fails and echoes the request body.
 func (s *testServer) setFailingWebhook(t *testing.T) {
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -256,7 +256,7 @@ func TestConsole_RequiresExactTarget(t *testing.T) {
 	}
 }
 
-// startWithAccounts returns a server whose store has accounts, and nothing else about them.
+// startWithAccounts returns a server whose store has only the Account row of each user.
 func startWithAccounts(t testing.TB, people int) *testServer {
 	s := startServer(t, t.TempDir())
 	tenant, _ := s.Host.Tenant("demo")
@@ -315,7 +315,7 @@ func TestConsole_PagingAndCountingCoverEachUserOnce(t *testing.T) {
 	}
 }
 
-// BenchmarkCrowd shows that the questions of the console cost about the same in a large store.
+// BenchmarkCrowd shows that the console's queries cost about the same in a small store and a large store.
 func BenchmarkCrowd(b *testing.B) {
 	for _, people := range []int{10_000, 10_000_000} {
 		s := startWithAccounts(b, people)

@@ -27,13 +27,14 @@ func TestDataDir_RefusesUnmountedFilesDisk(t *testing.T) {
 	s.AwaitSettled()
 	s.Close(t)
 	must(t, os.Rename(disk, away))
-	for _, empty := range []string{disk, filepath.Join(disk, datadir.Objects)} { // A mount point, and one that was used by mistake.
+	// Try an empty mount point, and a mount point that a server has used by mistake.
+	for _, empty := range []string{disk, filepath.Join(disk, datadir.Objects)} {
 		must(t, os.MkdirAll(empty, 0o700))
 		if _, err := tryStartServer(t, s.Dir, "files.dir="+disk); err == nil || !strings.Contains(err.Error(), "mount") {
 			t.Fatalf("with an empty %s the start says %v", empty, err)
 		}
 	}
-	must(t, os.Mkdir(filepath.Join(disk, datadir.Objects, "0"), 0o700)) // The operator gives them up.
+	must(t, os.Mkdir(filepath.Join(disk, datadir.Objects, "0"), 0o700)) // The operator accepts the loss of the files.
 	startServer(t, s.Dir, "files.dir="+disk).Close(t)
 	must(t, errors.Join(os.RemoveAll(disk), os.Rename(away, disk)))
 	if got, err := startServer(t, s.Dir, "files.dir="+disk).download(t, "ann", ref); got != "letter" {
@@ -102,7 +103,7 @@ func TestDataDir_StartDeletesObjectOfLostEvent(t *testing.T) {
 	s.Upload(t, "ann", "a", "letter")
 	awaitObjects(t, disk, "letter")
 	s.Close(t)
-	mark := filepath.Join(s.Dir, datadir.RehearsalFile) // Its consumer drops the event.
+	mark := filepath.Join(s.Dir, datadir.RehearsalFile) // In a rehearsal, the consumer drops the deletion event.
 	must(t, os.WriteFile(mark, nil, 0o600))
 	s = startServer(t, s.Dir, "files.dir="+disk)
 	s.erase(t, "ann")
@@ -135,7 +136,7 @@ func TestDataDir_StartDeletesOrphanUploads(t *testing.T) {
 func TestDataDir_RestoreSendsNoErasedFileToScanner(t *testing.T) {
 	t.Parallel()
 	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body) // Only then does the context end with the connection.
+		_, _ = io.Copy(io.Discard, r.Body) // The server detects a disconnect only after the body is read.
 		<-r.Context().Done()
 	}))
 	t.Cleanup(silent.Close)
@@ -184,7 +185,8 @@ func TestDataDir_RehearsalHasNoOutsideEffects(t *testing.T) {
 	if !strings.Contains(said.String(), "This is a rehearsal") {
 		t.Errorf("the restore says %q, want that it is a rehearsal", said.String())
 	}
-	must(t, os.RemoveAll(filepath.Join(data, datadir.Files))) // As with a bucket, it has the files of the real server.
+	// The rehearsal shares the real server's files, as it would with a bucket.
+	must(t, os.RemoveAll(filepath.Join(data, datadir.Files)))
 	r := startServer(t, data, append(settings, h.settings...)...)
 	if got, err := r.download(t, "ann", ref); got != "letter" || !strings.Contains(r.readiness(t), "rehearsal") {
 		t.Errorf("the file is %q (%v), and /readyz says %s", got, err, r.readiness(t))

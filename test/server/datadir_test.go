@@ -17,7 +17,7 @@ func TestDataDir_RestoresInPlace(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.RemoveAll(filepath.Join(p.Dir, datadir.Store)))
 	must(t, os.Mkdir(filepath.Join(p.Dir, "certificates"), 0o700))
-	must(t, os.WriteFile(filepath.Join(p.Dir, ".new-17"), nil, 0o600)) // A power cut has left it.
+	must(t, os.WriteFile(filepath.Join(p.Dir, ".new-17"), nil, 0o600)) // A leftover from a power failure.
 	restoreAndWantErased(t, p.backup, p.Dir)
 	if _, err := os.Stat(filepath.Join(p.Dir, ".new-17")); err == nil {
 		t.Error("the start has left a half-written file")

@@ -25,7 +25,7 @@ func startEncryptedGroup(t *testing.T) (s *testServer, ann, bob *e2eeDevice, gro
 func TestEncryption_DirectReachesAllDevices(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), encryptDirects)
-	number, _ := s.OpenDirect(t).Int64() // It is a number.
+	number, _ := s.OpenDirect(t).Int64() // The ID is always an integer.
 	id := uint64(number)
 	ann := s.openDevice(t, "ann", "phone", e2ee.Config{})
 	laptop := s.openDevice(t, "ann", "laptop", e2ee.Config{RecoveryKey: ann.RecoveryKey()})
@@ -89,7 +89,7 @@ func TestEncryption_InsertedDeviceGetsNothing(t *testing.T) {
 	}
 	inserted.send(inserted.Conversation(group), "forged")
 	syncUntil(t, "ann has rejected the forged message", func() bool { return ann.Conversation(group).Undecryptable() == 1 }, ann)
-	inserted.ahead = time.Hour // It repeats its repair request, and answers ann's.
+	inserted.ahead = time.Hour // The inserted device repeats its repair request, and answers ann's.
 	inserted.sync()
 	ann.sync()
 	inserted.sync()
@@ -107,7 +107,7 @@ func TestEncryption_ReplacedIdentityNeedsApproval(t *testing.T) {
 	ann.send(chat, "before")
 	bob := s.openDevice(t, "bob", "new", e2ee.Config{Replace: true})
 	s.AwaitSettled()
-	bob.send(bob.Conversation(group), "it is me") // It also requests a repair of the first message.
+	bob.send(bob.Conversation(group), "it is me") // Bob's device also requests a repair of the first message.
 	queueText(t, chat, "after")
 	syncUntil(t, "ann waits for approval", func() bool { return errors.Is(chat.Blocked(), e2ee.ErrIdentityChanged) }, ann)
 	if got := len(bob.mailbox().Envelopes); got != 0 || ann.Pending() != 1 || !chat.Messages()[1].Untrusted {
@@ -121,7 +121,7 @@ func TestEncryption_ReplacedIdentityNeedsApproval(t *testing.T) {
 	ann.AcceptIdentity("bob")
 	bob.ahead = time.Hour
 	syncUntil(t, "bob has the message that waited", func() bool { return slices.Contains(textsOf(bob.Conversation(group)), "after") }, bob, ann)
-	bob.ahead = 24 * time.Hour // It repeats its repair request.
+	bob.ahead = 24 * time.Hour // Bob's device repeats its repair request.
 	bob.sync()
 	ann.sync()
 	bob.sync()
@@ -240,7 +240,8 @@ func TestEncryption_RepairsLostKey(t *testing.T) {
 func TestEncryption_DrainedKeysUseFallback(t *testing.T) {
 	t.Parallel()
 	s, ann, bob, group := startEncryptedGroup(t)
-	claim, _ := json.Marshal(map[string]any{"devices": []map[string]string{{"user_id": "bob", "address": bob.Address()}}}) // It cannot fail.
+	// Marshaling strings cannot fail.
+	claim, _ := json.Marshal(map[string]any{"devices": []map[string]string{{"user_id": "bob", "address": bob.Address()}}})
 	for i := 0; bob.mailbox().OneTimeKeys > 0; i++ {
 		attacker := string(rune('m' + i/10)) // Each user can claim only a few keys.
 		s.MustCall(t, attacker, "Keys.Claim", string(claim), new(json.RawMessage))

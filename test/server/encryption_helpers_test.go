@@ -30,7 +30,7 @@ type e2eeDevice struct {
 	ahead      time.Duration // how far the device's clock is ahead
 
 	mu       sync.Mutex                     // guards rewrites
-	rewrites map[string]func([]byte) []byte // of replies, by method
+	rewrites map[string]func([]byte) []byte // functions that rewrite replies, by method
 }
 
 func (s *testServer) openDevice(t *testing.T, user, name string, cfg e2ee.Config) *e2eeDevice {
@@ -172,7 +172,7 @@ func hasTexts(chat e2ee.Chat, texts ...string) func() bool {
 	return func() bool { return slices.Equal(textsOf(chat), texts) }
 }
 
-// createEncryptedGroup returns a new group of the devices' users, after it has learned of their addresses.
+// createEncryptedGroup creates a group of the devices' users, and waits until the group knows the devices' addresses.
 func (s *testServer) createEncryptedGroup(owner *e2eeDevice, others ...*e2eeDevice) uint64 {
 	owner.t.Helper()
 	created := &pb.CreateGroupResponse{}
@@ -187,7 +187,7 @@ func (s *testServer) createEncryptedGroup(owner *e2eeDevice, others ...*e2eeDevi
 // startSecretChat returns both ends of a new secret chat.
 func startSecretChat(t *testing.T, from, to *e2eeDevice) (inviter, invited *e2ee.SecretChat) {
 	t.Helper()
-	// The inviter's own rules do not admit the answers, so they need the pass.
+	// The inviter's privacy rules reject the invited user's replies, so the replies need the inviter's pass.
 	to.call("Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: pb.Audience_EVERYBODY}, &pb.SetPrivacyResponse{})
 	inviter, err := from.StartSecretChat(to.User())
 	must(t, err)

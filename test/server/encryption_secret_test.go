@@ -68,7 +68,7 @@ func TestSecretChat_ResendsAfterLoss(t *testing.T) {
 	syncUntil(t, "the gap is filled", hasTexts(bobs, "one", "two"), ann, bob)
 	syncUntil(t, "ann has the acknowledgment", func() bool { return ann.Pending() == 0 }, bob, ann)
 
-	queueText(t, anns, "three") // Nothing follows it, so only the backoff can repair it.
+	queueText(t, anns, "three") // No message follows, so only the retry after the backoff can repair this one.
 	ann.sync()
 	bob.loseMailbox()
 	ann.ahead = time.Hour

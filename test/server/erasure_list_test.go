@@ -23,9 +23,9 @@ import (
 // erasureFixture is a stopped server that made a backup on another disk and then erased ann.
 type erasureFixture struct {
 	*testServer
-	setting string // names the folder for backups
+	setting string // sets the backup directory
 	backup  string
-	list    string // beside the backup
+	list    string // path of the erasure list, next to the backup
 }
 
 func eraseAfterBackup(t *testing.T) erasureFixture {
@@ -60,7 +60,7 @@ func unmountedDir(t *testing.T) (dir string, mount func()) {
 	return dir, func() { must(t, os.Mkdir(disk, 0o700)) }
 }
 
-// awaitListNotice waits until the console has a notice about the list, or has none.
+// awaitListNotice waits until the console's notice about the erasure list appears or, if want is false, disappears.
 func (s *testServer) awaitListNotice(t *testing.T, want bool) {
 	t.Helper()
 	for began := time.Now(); strings.Contains(fmt.Sprint(s.Notices()), datadir.ErasedFile) != want; time.Sleep(servertest.PollInterval) {
@@ -108,7 +108,7 @@ func TestErasureList_DetectsAnyCorruption(t *testing.T) {
 	if _, err := tryStartServer(t, p.Dir, p.setting); err == nil || !strings.Contains(err.Error(), p.list+" is damaged") {
 		t.Errorf("the start: %v, want the name of the damaged file", err)
 	}
-	_, byHand, _ := bytes.Cut(whole, []byte("\n")) // As the error advises.
+	_, byHand, _ := bytes.Cut(whole, []byte("\n")) // Remove the first line, as the error message advises.
 	must(t, os.WriteFile(p.list, byHand, 0o600))
 	restoreAndWantErased(t, p.backup, p.newDataDirWithKeys(t))
 }
@@ -158,7 +158,7 @@ func TestErasureList_OfAnotherStoreErasesNobody(t *testing.T) {
 	startServer(t, t.TempDir(), eraseAfterBackup(t).setting).OpenDirect(t)
 }
 
-// An erasure asks again if the disk is too slow. The answer must not need the disk then.
+// If the disk is slow, an erasure retries its request. The retry must be answered without disk access.
 func TestErasureList_RetryDoesNotWaitForDisk(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
@@ -197,7 +197,7 @@ func TestErasureList_RestoreSendsNoErasedDataToWebhook(t *testing.T) {
 	}
 }
 
-// All people are in one shard, so that no rows of the server itself are between theirs.
+// All users are in one shard, so that none of the server's own rows lie between the users' rows.
 func TestErasureList_CorruptBlockAllowsStart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -209,7 +209,8 @@ func TestErasureList_CorruptBlockAllowsStart(t *testing.T) {
 		id := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i)))
 		if who := entity.User(1, id); who.Shard() == 0 {
 			s.MustCall(t, id, "Profiles.Change", `{"first_name":"somebody"}`, new(json.RawMessage))
-			list = fmt.Appendf(list, "2001-01-01T00:00:00Z %d demo 1\n", who.ID) // An earlier owner of the id.
+			// The erasure of an earlier user with the same ID.
+			list = fmt.Appendf(list, "2001-01-01T00:00:00Z %d demo 1\n", who.ID)
 			people++
 		}
 	}

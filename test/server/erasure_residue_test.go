@@ -22,7 +22,7 @@ import (
 	"kith/storage"
 )
 
-// A canary is a text that only ann has written, so that it leads to nobody else.
+// canaries are texts that only ann writes, so any match in a file is her data.
 var canaries = []string{"canary-name", "canary-bio", "canary-word", "canary-contact", "canary-draft", "canary-request", "4915112345678"}
 
 // storedCanaries omits the phone number, which is stored as a hash.
@@ -73,7 +73,7 @@ func wantInFiles(t *testing.T, dir string, canaries ...string) {
 	}
 }
 
-// purgeAndClose lets time pass for the purger, waits for the purge that must then come, and ends the server.
+// purgeAndClose advances the purger's clock, waits for the resulting purge, and stops the server.
 func (s *testServer) purgeAndClose(t *testing.T, passed time.Duration) {
 	t.Helper()
 	s.AwaitSettled()
@@ -132,7 +132,7 @@ func TestErasure_PurgesRevokedMessageAfterOneDay(t *testing.T) {
 	}
 }
 
-// annAsSeenByBob returns what bob sees of ann.
+// annAsSeenByBob returns ann's card as bob sees it.
 func (s *testServer) annAsSeenByBob(t *testing.T) string {
 	t.Helper()
 	out, err := s.Call("bob", "People.Get", `{"user_ids":["ann"]}`)
@@ -173,7 +173,7 @@ func TestErasure_SurvivesRestore(t *testing.T) {
 	}
 }
 
-// A copy of the data folder is a backup, too, if the folder for backups is not in it.
+// A copy of the data directory also works as a backup, provided that the backup directory is outside it.
 func TestErasure_SurvivesCopiedDataDir(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))

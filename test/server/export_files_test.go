@@ -28,7 +28,7 @@ import (
 	"kith/internal/server"
 )
 
-// download returns a file as a user fetches it.
+// download downloads a file as the given user.
 func (s *testServer) download(t testing.TB, user, place string) (string, error) {
 	t.Helper()
 	token, err := s.UserToken(user)
@@ -42,7 +42,7 @@ func (s *testServer) download(t testing.TB, user, place string) (string, error) 
 	return string(content), err
 }
 
-// sendContent sends a content in which each %q stands for a ref.
+// sendContent sends a message. content is a format string in which each %q stands for a file ref.
 func (s *testServer) sendContent(t testing.TB, user string, in json.Number, content string, refs ...any) (seq uint64) {
 	t.Helper()
 	var sent struct{ Seq uint64 }
@@ -58,14 +58,15 @@ func (s *testServer) sendDocument(t testing.TB, user string, in json.Number, nam
 	return ref
 }
 
-// blankPNG returns a PNG that is told from others by its width.
+// blankPNG returns a blank PNG. Tests use the width to tell images apart.
 func blankPNG(t testing.TB, width int) string {
 	var b bytes.Buffer
 	must(t, png.Encode(&b, image.NewGray(image.Rect(0, 0, width, 40))))
 	return b.String()
 }
 
-// exportFiles returns the files in the copy for a user, by path. It checks the manifest, and that each link leads to a file.
+// exportFiles returns the files in a user's export, by path. It checks the manifest, and that each link leads to a
+// file.
 func (s *testServer) exportFiles(t *testing.T, user string) map[string]string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "copy.zip")
@@ -97,7 +98,7 @@ func (s *testServer) exportFiles(t *testing.T, user string) map[string]string {
 	return all
 }
 
-// namesIn returns the names of the files in a folder of a copy, without their numbers.
+// namesIn returns the names of the files in one folder of an export, without their numeric prefixes.
 func namesIn(all map[string]string, folder string) string {
 	var names []string
 	for name := range maps.Keys(all) {
@@ -221,7 +222,7 @@ func TestExport_FailsDuringFileStoreOutage(t *testing.T) {
 	}
 }
 
-// A slowWriter takes 64 KiB in 10 ms at most, and calls a function after the first megabyte.
+// A slowWriter accepts at most 64 KiB per 10 ms, and calls midway after the first megabyte.
 type slowWriter struct {
 	bytes  int
 	midway func()

@@ -19,7 +19,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// downloadExport returns what GET /v1/export answers a user.
+// downloadExport calls GET /v1/export as a user.
 func (s *testServer) downloadExport(t *testing.T, user string) (status int, body []byte) {
 	t.Helper()
 	token := s.DeviceToken(t, user, "cli", 0)
@@ -34,7 +34,7 @@ func (s *testServer) downloadExport(t *testing.T, user string) (status int, body
 	return resp.StatusCode, body
 }
 
-// unzip returns all files of a ZIP, one after another.
+// unzip returns the concatenated contents of all files in a ZIP archive.
 func unzip(t *testing.T, file []byte) string {
 	t.Helper()
 	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
@@ -80,8 +80,8 @@ func TestExport_PagesThroughFiles(t *testing.T) {
 	}
 }
 
-// The operator gets a copy for an authority or for somebody who has no device. The log says so, and
-// says nothing of what is in it.
+// The operator can export a user's data, for an authority or for a user without a device. The log records the export
+// but none of its content.
 func TestExport_ByOperator(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
@@ -117,7 +117,7 @@ func TestExport_ByOperator(t *testing.T) {
 	}
 }
 
-// Nobody gets a file that looks whole: neither the person nor the operator.
+// If an erasure interrupts an export, neither the user nor the operator may get a file that looks complete.
 func TestExport_EndsOnErasure(t *testing.T) {
 	t.Parallel()
 	for name, export := range map[string]func(*testServer, io.Writer, entity.Caller) error{
@@ -129,7 +129,7 @@ func TestExport_EndsOnErasure(t *testing.T) {
 		},
 	} {
 		s := startServer(t, t.TempDir())
-		for i := range 30 { // So many that the file begins before the last one is read.
+		for i := range 30 { // Enough groups that the export starts writing before it reads the last group.
 			var group struct {
 				ID json.Number `json:"conversation_id"`
 			}
@@ -140,7 +140,7 @@ func TestExport_EndsOnErasure(t *testing.T) {
 		who, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
 		must(t, err)
 		r, w := io.Pipe()
-		go func() { _ = w.CloseWithError(export(s, w, who)) }() // It never fails.
+		go func() { _ = w.CloseWithError(export(s, w, who)) }() // CloseWithError never fails.
 		_, err = r.Read(make([]byte, 1))
 		must(t, err)
 		s.erase(t, "ann")

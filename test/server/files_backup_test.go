@@ -35,7 +35,7 @@ func (s *testServer) checkFiles(t testing.TB, deleteUnnamed bool) (done files.Ch
 	return done, failed
 }
 
-// awaitObjects waits until a folder for files has exactly these contents.
+// awaitObjects waits until the objects in a files directory have exactly the given contents.
 func awaitObjects(t *testing.T, dir string, want ...string) {
 	t.Helper()
 	for began := time.Now(); ; time.Sleep(servertest.PollInterval) {
@@ -80,7 +80,7 @@ func TestFilesBackup_RestoresFilesWithRows(t *testing.T) {
 		again.Close(t)
 		restored = c.Dest
 	}
-	// In place, as the help says: only the store is moved out.
+	// Restore in place, as the help text describes: remove only the store.
 	must(t, os.RemoveAll(filepath.Join(restored, datadir.Store)))
 	var hints bytes.Buffer
 	must(t, (&cli.RestoreCmd{Src: backup, Dest: restored}).Execute(io.Discard, &hints))
@@ -89,7 +89,7 @@ func TestFilesBackup_RestoresFilesWithRows(t *testing.T) {
 	}
 }
 
-// Each upload replaces an equal one, whose object is deleted within milliseconds.
+// Each upload replaces an identical file, whose object is deleted within milliseconds.
 func TestFilesBackup_MissesNoObjectDuringDeduplication(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
@@ -210,7 +210,7 @@ func TestFilesBackup_VerifyAndRestoreRejectMissingFiles(t *testing.T) {
 	}
 }
 
-// addOrphanObject stores an object of some age to which no row refers.
+// addOrphanObject stores an object of the given age that no row refers to.
 func (s *testServer) addOrphanObject(t *testing.T, object, content string, age time.Duration) {
 	t.Helper()
 	store, err := objects.Folder(filepath.Join(s.Config.FilesDir(), datadir.Objects))
@@ -257,7 +257,7 @@ func TestFilesBackup_OmitsS3Objects(t *testing.T) {
 	must(t, restore(backup, other))
 	servertest.Eventually(t, "a start with another prefix is refused", func() bool {
 		wrong, err := tryStartServer(t, other, append(settings, "files.s3.prefix=another/")...)
-		if err == nil { // The bucket may have answered too late.
+		if err == nil { // The start succeeds if the bucket answers too late.
 			wrong.Close(t)
 		}
 		return err != nil && strings.Contains(err.Error(), "no objects under its prefix")

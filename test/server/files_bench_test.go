@@ -32,11 +32,12 @@ type filesFixture struct {
 	*testServer
 	conn             *benchConn
 	tokens           []string
-	refs             [][]string // of each owner, some that were there from the beginning
+	refs             [][]string // a sample of each owner's initial files
 	upload, download time.Duration
 }
 
-// newFilesFixture starts a server with files. Their rows are written past the entities, and their objects are links.
+// newFilesFixture starts a server with the given number of files. It writes their rows directly to the store, and
+// creates their objects as hard links.
 func newFilesFixture(b *testing.B, files int) *filesFixture {
 	settings := []string{"storage.cache_bytes=64MiB", "storage.mem_table_bytes=16MiB"}
 	s := &filesFixture{testServer: startServer(b, b.TempDir(), settings...)}
@@ -118,15 +119,15 @@ func (s *filesFixture) round(b *testing.B, n int) {
 	s.download += serverCPUTime(b) - between
 }
 
-// BenchmarkAMillionFiles compares the CPU time for files of 64 KiB in a server that has a thousand, and in one that
-// has a million, in turns. Then it checks and backs up the million. It takes minutes; use -benchtime 30x -timeout 1h.
+// BenchmarkAMillionFiles compares the CPU time to transfer 64 KiB files on two servers, one with a thousand files and
+// one with a million. Then it checks and backs up the larger server. It takes minutes; use -benchtime 30x -timeout 1h.
 func BenchmarkAMillionFiles(b *testing.B) {
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	const million = 1_000_000
 	few, many := newFilesFixture(b, 1000), newFilesFixture(b, million)
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	for idle := false; !idle; { // Until the store has sorted what was written.
+	for idle := false; !idle; { // Wait until the store has finished compacting.
 		began := serverCPUTime(b)
 		time.Sleep(time.Second)
 		idle = serverCPUTime(b)-began < 20*time.Millisecond
@@ -155,7 +156,7 @@ func BenchmarkAMillionFiles(b *testing.B) {
 	b.ReportMetric((serverCPUTime(b) - between).Seconds(), "cpu-s/backup")
 }
 
-// peakHeapGrowth returns by how many MiB the live heap grows at most during a call.
+// peakHeapGrowth returns the peak growth of the live heap during do, in MiB.
 func peakHeapGrowth(do func()) float64 {
 	live := func() float64 {
 		runtime.GC()
@@ -180,8 +181,8 @@ func peakHeapGrowth(do func()) float64 {
 	}
 }
 
-// BenchmarkLargeFiles shows that a transfer takes a buffer, and not its file: four of 200 MB are uploaded and fetched
-// at once. The memory includes that of the clients.
+// BenchmarkLargeFiles shows that a transfer keeps only a buffer in memory, not the whole file. It uploads and downloads
+// four 200 MB files at once. The reported memory includes the clients.
 func BenchmarkLargeFiles(b *testing.B) {
 	const size, atOnce = 200_000_000, 4
 	s := startServer(b, b.TempDir())

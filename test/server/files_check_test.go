@@ -83,7 +83,7 @@ func TestFilesCheck_FindsRecentOrphansAfterRestore(t *testing.T) {
 	awaitObjects(t, s.Config.FilesDir(), "early")
 }
 
-// tablePrefix returns the beginning of the keys of a table with a number from 0x80 on.
+// tablePrefix returns the key prefix of an entity's table. The table number must be at least 0x80.
 func tablePrefix(ref entity.Ref, table uint16) entity.Key {
 	key := entity.Key(binary.BigEndian.AppendUint16(nil, ref.Shard())).U32(uint32(ref.Tenant))
 	return binary.BigEndian.AppendUint16(append(key, byte(ref.Kind)).U64(ref.ID), 0x8000|table)

@@ -94,7 +94,7 @@ func TestDownloads_Ranges(t *testing.T) {
 func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	file := randomBytes(48 << 20) // More than the buffers of the kernel.
+	file := randomBytes(48 << 20) // Larger than the kernel's socket buffers.
 	ann := s.clientFor(t, "ann")
 	bob := s.clientFor(t, "bob")
 	cat := s.clientFor(t, "cat")
@@ -111,7 +111,8 @@ func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 	}{
 		{bob, func() { ann.call("Groups.Remove", `{"conversation_id":%s,"user_id":"bob"}`, video.conversation) }, 403},
 		{cat, func() {
-			cat.call("Devices.SignOut", `{"device_id":"phone"}`) // Its reply is released just before the HTTP server hears of it.
+			// The reply is sent just before the HTTP server learns of the sign-out.
+			cat.call("Devices.SignOut", `{"device_id":"phone"}`)
 			servertest.Eventually(t, "the HTTP server knows", func() bool { return cat.request("HEAD", video.path(), nil).StatusCode == 401 })
 		}, 401},
 		{key, func() { s.runKey(t, httpapi.KeysRequest{Revoke: "shop"}, "") }, 401},
@@ -123,14 +124,14 @@ func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 		c.end()
 		c.who.request("GET", video.path(), nil).Want(t, c.status, "")
 		nobody.request("GET", link, nil).Want(t, c.status, "")
-		time.Sleep(time.Second) // That is the promise.
+		time.Sleep(time.Second) // A download must end within one second.
 		n, err := io.Copy(io.Discard, running.Body)
 		must(t, running.Body.Close())
 		if err == nil {
 			t.Errorf("before a %d, a running download got all %d bytes", c.status, n)
 		}
 	}
-	s.awaitFileCount(t, 0) // With its last message.
+	s.awaitFileCount(t, 0) // The file is deleted with the last message that refers to it.
 }
 
 func TestDownloads_DoNotDelayShutdown(t *testing.T) {
@@ -235,7 +236,7 @@ func TestDownloads_WaitForScanner(t *testing.T) {
 		case !decided.Load():
 			w.WriteHeader(http.StatusBadGateway)
 		default:
-			_, _ = fmt.Fprintf(w, `{"refused": %v}`, file != "harmless") // The server notices if that fails.
+			_, _ = fmt.Fprintf(w, `{"refused": %v}`, file != "harmless") // The server notices a failed write.
 		}
 	}))
 	t.Cleanup(scanner.Close)
@@ -250,7 +251,7 @@ func TestDownloads_WaitForScanner(t *testing.T) {
 	servertest.Eventually(t, "the scanner fails", func() bool { return s.metric(t, "kith_files_problems_total", "scanner_down") > 0 })
 	bob.request("GET", good.path(), nil).Want(t, 409, "being scanned")
 
-	decided.Store(true) // The first file holds up no other.
+	decided.Store(true) // The first file must not block other files.
 	servertest.Eventually(t, "the scanner answers", func() bool {
 		return bob.request("GET", bad.path(), nil).StatusCode != 409 && bob.request("GET", good.path(), nil).StatusCode != 409
 	})
@@ -260,5 +261,5 @@ func TestDownloads_WaitForScanner(t *testing.T) {
 	s.wantFileProblem(t, "scan_refused")
 	s.awaitFileCount(t, 2)
 	ann.call("Files.Delete", `{"ref":%q}`, difficult.ref)
-	scanner.Close() // Before the server from which it fetches.
+	scanner.Close() // Stop the scanner before the server that it downloads from.
 }

@@ -26,7 +26,8 @@ func learnObjectKeys(t testing.TB) {
 	for _, s := range servertest.Running(t) {
 		rows := s.DB.Snapshot()
 		must(t, errors.Join(feature.Objects(s.Host.Registry, rows, func(o feature.Object) error {
-			o = feature.Object{Name: o.Name, Bytes: o.Bytes, Key: o.Key} // Its functions would retain the server.
+			// Drop the function fields, which would keep the server in memory.
+			o = feature.Object{Name: o.Name, Bytes: o.Bytes, Key: o.Key}
 			if len(o.Key) > 0 && o.Bytes > 0 {
 				knownObjects.Store(o.Name, o)
 			} else if len(o.Key) > 0 {
@@ -74,7 +75,7 @@ func objectFiles(t testing.TB, dir string) map[string]string {
 	must(t, err)
 	all := map[string]string{}
 	for _, path := range paths {
-		if content, err := readStoredFile(t, path); err == nil { // It may just have been deleted.
+		if content, err := readStoredFile(t, path); err == nil { // The object may just have been deleted.
 			all[string(content)] = path
 		}
 	}

@@ -47,7 +47,7 @@ func (p httpClient) patch(ref string, offset int, piece []byte, fields ...string
 		append(fields, "Upload-Offset", strconv.Itoa(offset), "Content-Type", "application/offset+octet-stream")...)
 }
 
-// stallUpload announces a piece, and sends only a part of it.
+// stallUpload starts a PATCH request that declares length bytes, but sends only part.
 func (p httpClient) stallUpload(ref string, length int, part []byte) net.Conn {
 	p.t.Helper()
 	c, err := net.Dial("tcp", strings.TrimPrefix(p.url, "http://"))
@@ -73,7 +73,7 @@ func (p httpClient) wantFile(path string, want []byte) {
 	}
 }
 
-// jpegWithMetadata returns a JPEG with a comment, and with something after its end.
+// jpegWithMetadata returns a JPEG that contains secret both in a comment and after the end of the image.
 func jpegWithMetadata(t *testing.T, secret string) []byte {
 	pixels := image.NewGray(image.Rect(0, 0, 1600, 400))
 	copy(pixels.Pix, randomBytes(len(pixels.Pix)))
@@ -102,7 +102,7 @@ func TestUploads_Resume(t *testing.T) {
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
 
-	// Nobody tells the server that this connection is dead. The next request must not wait for it.
+	// The server cannot tell that this connection is dead. The next request must not wait for the stalled request.
 	ann.stallUpload(ref, len(file), file[:300<<10])
 	servertest.Eventually(t, "the bytes arrive", func() bool { return s.metric(t, "kith_files_received_bytes_total", "") >= 256<<10 })
 	offset := ann.offset(ref)
@@ -112,7 +112,7 @@ func TestUploads_Resume(t *testing.T) {
 	ann.patch(ref, offset+1, file[offset+1:offset+9]).Want(t, 409, "resume at offset")
 	ann.patch(ref, offset, file[offset:500<<10]).Want(t, 204, "")
 
-	// After a power cut, the file may have anything behind what was acknowledged.
+	// After a power failure, the file may contain garbage after the acknowledged bytes.
 	s.Close(t)
 	appendToFile(t, filesIn(s.Config.FilesDir())[0], randomBytes(900<<10))
 	s = startServer(t, dir)
@@ -168,7 +168,8 @@ func TestUploads_RestartIfBytesAreLost(t *testing.T) {
 	ann.patch(ref, 0, file[:50]).Want(t, 204, "")
 	must(t, os.Truncate(filesIn(s.Config.FilesDir())[0], 20))
 	ann.patch(ref, 50, file[50:]).Want(t, 409, "offset 0")
-	ann.patch(ref, 0, randomBytes(70), "Upload-Checksum", "sha1 AAAA").Want(t, 460, "") // These must not pass for the lost ones.
+	// These rejected bytes must not be mistaken for the lost bytes.
+	ann.patch(ref, 0, randomBytes(70), "Upload-Checksum", "sha1 AAAA").Want(t, 460, "")
 	ann.patch(ref, ann.offset(ref), file).Want(t, 204, "")
 	ann.wantFile("/v1/files/"+ref, file)
 }
@@ -237,7 +238,7 @@ func TestUploads_RejectInvalidFiles(t *testing.T) {
 		t.Errorf("refused files take space: %s", list.Text)
 	}
 
-	// As a document it is only bytes, which no browser shows.
+	// Uploaded as a document, the file is served as an opaque attachment that browsers do not render.
 	got := ann.request("GET", "/v1/files/"+ann.upload(huge, "original&filename=../../../a%22%0D%0A.html"), nil)
 	if h := got.Header; got.Text != string(huge) || h.Get("Content-Type") != "application/octet-stream" ||
 		h.Get("Content-Disposition") != `attachment; filename="a\".html"` || !strings.HasPrefix(h.Get("Content-Security-Policy"), "sandbox") {
@@ -402,13 +403,13 @@ func TestFileStore_SurvivesS3Outage(t *testing.T) {
 		t.Error("/readyz has no warning")
 	}
 	ann.call("Files.Delete", `{"ref":%q}`, old)
-	for range 40 { // Some are in a shard of the blob index whose first deletion waits for S3.
+	for range 40 { // Some of these uploads share a blob index shard with the deletion that is waiting for S3.
 		unfinished := ann.beginUpload(9)
 		ann.patch(unfinished, 0, randomBytes(4)).Want(t, 204, "")
 		ann.call("Files.Delete", `{"ref":%q}`, unfinished)
 	}
-	s.awaitFileCount(t, 2) // The upload that waits, and the note of how much of it counts.
-	s.Close(t)             // The deletion outlasts the server, too.
+	s.awaitFileCount(t, 2) // The pending upload, and the file that records its offset.
+	s.Close(t)             // The pending deletion must also survive a restart.
 
 	s3.Start()
 	s = startServer(t, dir, settings...)

@@ -221,7 +221,7 @@ func TestTracing_FollowsCommandFromGatewayToCommit(t *testing.T) {
 	set := []string{"tracing.endpoint=" + otlp.URL, "tracing.sample_one_in=1"}
 	a := startNode(t, t.TempDir(), "a", set...)
 	g := a.startGateway(t, "g", a.inviteGateways(t), set...)
-	id, _ := a.OpenDirect(t).Int64() // It is a number.
+	id, _ := a.OpenDirect(t).Int64() // The ID is always an integer.
 	must(t, g.connect(t, "ann", "canary-device").Call(t.Context(), "Messages.Send",
 		&pb.SendRequest{ConversationId: uint64(id), Content: pb.TextContent("canary")}, &pb.SendResponse{}))
 
@@ -237,7 +237,7 @@ func TestTracing_FollowsCommandFromGatewayToCommit(t *testing.T) {
 	}
 }
 
-// childSpans returns the names of the children of the spans with a name.
+// childSpans returns the names of all spans whose parent has the given name.
 func childSpans(exported *collector.ExportTraceServiceRequest, name string) (children []string) {
 	var all []*tracepb.Span
 	for _, resource := range exported.ResourceSpans {

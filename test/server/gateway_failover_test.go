@@ -56,7 +56,7 @@ func TestGateway_NodeRestartsDisconnectNobody(t *testing.T) {
 	g1 := a.startGateway(t, "g1", invitation)
 	g2 := a.startGateway(t, "g2", invitation)
 	id := a.OpenDirect(t)
-	number, _ := id.Int64() // It is a number.
+	number, _ := id.Int64() // The ID is always an integer.
 	ann := g1.connect(t, "ann", "phone")
 	bob := g2.connect(t, "bob", "phone")
 	stopSending := ann.sendNumbered(t, id)

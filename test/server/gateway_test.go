@@ -160,7 +160,7 @@ func checkTenantsOnGateway(t *testing.T, g *testGateway) {
 	servertest.Eventually(t, "the gateway has forgotten the tenant", func() bool { return g.Tenants.Named("acme") == nil })
 }
 
-// Only proxied trusts the X-Forwarded-For header of this test's requests.
+// Only the gateway named proxied trusts the X-Forwarded-For header of this test's requests.
 func checkClientAddressOnGateway(t *testing.T, direct, proxied *testGateway) {
 	local := direct.node.runKey(t, httpapi.KeysRequest{Create: "local", Scopes: allScopes, From: []string{"127.0.0.1"}}, "")
 	remote := direct.node.runKey(t, httpapi.KeysRequest{Create: "remote", Scopes: allScopes, From: []string{"192.0.2.7"}}, "")

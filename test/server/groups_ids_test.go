@@ -6,7 +6,7 @@ import (
 	"kith/actors/entity"
 )
 
-// An open group admits whoever knows its id.
+// Any user who knows an open group's ID can join the group.
 func TestGroups_IDsAreUnpredictable(t *testing.T) {
 	t.Parallel()
 	create := func(s *testServer) uint64 {

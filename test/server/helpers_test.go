@@ -44,7 +44,7 @@ func startServer(t testing.TB, dir string, set ...string) *testServer {
 	return s
 }
 
-// tryStartServer is startServer for a start that may be refused.
+// tryStartServer is like startServer, but returns the error if the server does not start.
 func tryStartServer(t testing.TB, dir string, set ...string) (*testServer, error) {
 	t.Helper()
 	s, err := servertest.Start(t, servertest.Config(t, dir, set...))
@@ -61,7 +61,7 @@ func (s *testServer) adminFlags() cli.AdminFlags {
 	return cli.AdminFlags{Addr: s.InternalPort.Addr().String()}
 }
 
-// userFlags are the flags of a user who talks to the node by an address.
+// userFlags returns the CLI flags for a user who connects to the node at address.
 func (s *testServer) userFlags(user, address string) cli.ClientFlags {
 	return cli.ClientFlags{DataDir: s.Dir, Addr: address, As: user, Device: "cli"}
 }
@@ -73,8 +73,9 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// withGrowingTimeout is for a test in which one step must finish within a real timeout and another must exceed it.
-// try returns only errors that a stalled machine can cause, and then runs again with a longer timeout.
+// withGrowingTimeout runs a test in which one step must finish within a real timeout and another must exceed it. If try
+// returns an error, try runs again with a longer timeout, so it must return only errors that a stalled machine can
+// cause.
 func withGrowingTimeout(t *testing.T, try func(timeout time.Duration) error) {
 	t.Helper()
 	for timeout := time.Second; timeout < servertest.Timeout; timeout *= 3 {
@@ -93,7 +94,7 @@ func (s *testServer) erase(t *testing.T, user string) {
 	must(t, (&cli.EraseCmd{AdminFlags: s.adminFlags(), User: user, Yes: true}).Execute(nil, io.Discard))
 }
 
-// backUp makes a backup, and returns its path and what the command has printed.
+// backUp makes a backup, and returns its path and the command's output.
 func (s *testServer) backUp(t *testing.T, name string) (dir, said string) {
 	t.Helper()
 	var out bytes.Buffer
@@ -115,7 +116,7 @@ func (s *testServer) newDataDirWithKeys(t *testing.T) string {
 	must(t, os.Mkdir(filepath.Join(data, "backups"), 0o700))
 	left, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(data, "operator.sock")})
 	must(t, err)
-	left.SetUnlinkOnClose(false) // As of a server that was killed.
+	left.SetUnlinkOnClose(false) // Leave the socket file behind, as a killed server would.
 	must(t, left.Close())
 	must(t, os.WriteFile(filepath.Join(data, "keys", filepath.Base(s.Config.DefaultKeyFile())), servertest.ReadFile(t, s.Config.DefaultKeyFile()), 0o600))
 	return data
@@ -126,7 +127,7 @@ func (s *testServer) problems() []monitor.Notice {
 	return slices.DeleteFunc(s.Notices(), func(n monitor.Notice) bool { return n.Why == s.Config.KeyReminder() })
 }
 
-// runKey runs kith key, and returns what it prints.
+// runKey runs kith key, and returns its output.
 func (s *testServer) runKey(t *testing.T, req httpapi.KeysRequest, span string) string {
 	t.Helper()
 	var out strings.Builder
@@ -152,7 +153,7 @@ func wantContains(t *testing.T, what, got string, parts ...string) {
 	}
 }
 
-// metric returns the sum of a metric, or only that of one label.
+// metric returns the sum of a metric's series. If label is not empty, only series with that first label value count.
 func (s *testServer) metric(t *testing.T, name, label string) (sum float64) {
 	t.Helper()
 	all, err := s.Metrics.Gather()
@@ -175,7 +176,8 @@ func (s *testServer) readiness(t *testing.T) string {
 
 // filesIn returns the paths of all files below a folder.
 func filesIn(dir string) (paths []string) {
-	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error { // Files may go meanwhile.
+	// Files may be deleted during the walk.
+	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {
 			paths = append(paths, path)
 		}
@@ -186,7 +188,8 @@ func filesIn(dir string) (paths []string) {
 
 func randomBytes(n int) []byte {
 	b := make([]byte, n)
-	_, _ = rand.Read(b[1:]) // It never fails. The first byte stays 0, which begins no image and no sound.
+	// Read never fails. The first byte stays 0, so the data is never detected as an image or audio.
+	_, _ = rand.Read(b[1:])
 	return b
 }
 
@@ -194,7 +197,7 @@ func randomBytes(n int) []byte {
 type httpClient struct {
 	t       *testing.T
 	url     string
-	headers []string // of each request
+	headers []string // sent with each request
 }
 
 func (s *testServer) clientFor(t *testing.T, user string) httpClient {
@@ -206,7 +209,7 @@ func (s *testServer) anonymousClient(t *testing.T) httpClient {
 	return httpClient{t: t, url: s.HTTPURL()}
 }
 
-// open sends a request, and returns the response before its body.
+// open sends a request, and returns the response without reading its body.
 func (p httpClient) open(verb, path string, body []byte, fields ...string) *http.Response {
 	p.t.Helper()
 	resp, err := p.tryOpen(verb, path, body, fields...)
@@ -255,7 +258,7 @@ func startServerLater(t *testing.T, dir string, by time.Duration, set ...string)
 	return s
 }
 
-// laterClock advances the uptime together with the time, so that a server trusts it at once.
+// laterClock advances the uptime together with the wall clock, so that a server trusts the new time at once.
 type laterClock struct {
 	host.Clock
 	by time.Duration

@@ -111,7 +111,7 @@ func TestKeyring_PlainClusterReplacesNodesOneByOne(t *testing.T) {
 	nodes := []*testServer{a, b, c}
 	seen := map[string]bool{}
 	for i, old := range nodes {
-		sender := nodes[(i+2)%3] // It is encrypted, except in the first round.
+		sender := nodes[(i+2)%3] // The sender is already encrypted, except in the first round.
 		sender.makeLeader(t)
 		holder := filepath.Join(datadir.Keys, sender.Config.Cluster.Name+".key")
 		must(t, keyring.MakeKeyFile(filepath.Join(sender.Dir, holder)))

@@ -26,7 +26,7 @@ func TestLifecycle_NodeBehindAtStartCanStop(t *testing.T) {
 	if err := (&testServer{&servertest.Server{Node: n}}).awaitFailure(t); !errors.Is(err, cluster.ErrBehind) {
 		t.Errorf("it ends with %v, want %v", err, cluster.ErrBehind)
 	}
-	startServer(t, dir) // Nothing is locked any more.
+	startServer(t, dir) // The data directory is no longer locked.
 }
 
 func TestLifecycle_IgnoresSIGPIPE(t *testing.T) {

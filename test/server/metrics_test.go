@@ -21,9 +21,9 @@ func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
 	s.SendText(t, "ann", s.OpenDirect(t), "hello")
 	s.openConsole(t).await("/admin/overview", "webhook for demo")
 	_, err := certs.New(certs.Config{Domains: []string{"chat.example"}}, certs.Deps{Dir: t.TempDir(), Now: time.Now, Log: s.Log, Metrics: s.Metrics})
-	must(t, err) // Only a server with TLS has its metric,
+	must(t, err) // The certificate metric exists only on a server with TLS.
 	_, err = s.Host.Invite("127.0.0.1:0")
-	must(t, err) // and only a member of a cluster those of one.
+	must(t, err) // The cluster metrics exist only on a member of a cluster.
 	s.openConsole(t).await("/admin/encryption", "checked_at")
 	resp, err := httpapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics")
 	must(t, err)
@@ -48,7 +48,7 @@ func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
 	}
 }
 
-// A load reads them each second, and their cost counts as that of its messages.
+// The load generator scrapes the metrics every second, which adds to the measured cost per message.
 func TestMetrics_BriefOmitsPerMethodSeries(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())

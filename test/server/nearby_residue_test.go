@@ -10,8 +10,8 @@ import (
 	"kith/geo"
 )
 
-// areaEncodings returns an area as text, as the number in a request, as its order in a key, and its district, as in the
-// address of an entity.
+// areaEncodings returns the forms in which an area could be stored: as text, as the number in a request, as its sort
+// order in a key, and as its district in an entity's address.
 func areaEncodings(a geo.Area) []string {
 	return []string{
 		a.String(), string(binary.LittleEndian.AppendUint64(nil, uint64(a))), string(binary.BigEndian.AppendUint64(nil, a.Order())),
@@ -19,7 +19,8 @@ func areaEncodings(a geo.Area) []string {
 	}
 }
 
-// She is shown in one city, then in another, and a move to a third waits. Bob stays, so the search must find him.
+// Ann is visible in one city and then in another, and her move to a third is pending. Bob stays visible, so the search
+// must find his area.
 func TestNearby_HidingLeavesNoResidue(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -48,7 +49,7 @@ func TestNearby_HidingLeavesNoResidue(t *testing.T) {
 				t.Fatalf("the test does not find %q, which is there", form)
 			}
 		}
-		if restarts { // Then her rows are in tables, and their keys in a manifest.
+		if restarts { // A restart puts her rows into SSTables, and their keys into a manifest.
 			s.Close(t)
 			s = startServer(t, s.Dir)
 		}

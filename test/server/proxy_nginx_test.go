@@ -63,7 +63,7 @@ func TestNginx(t *testing.T) {
 	t.Run("ResumableUpload", fx.testResumableUpload)
 	t.Run("Streaming", fx.testStreaming)
 	t.Run("ClientAddress", fx.testClientAddress)
-	t.Run("Logs", fx.testLogs) // It stops the server.
+	t.Run("Logs", fx.testLogs) // This subtest stops the server.
 }
 
 // start runs deploy/nginx.conf with only its addresses and paths replaced.
@@ -89,7 +89,7 @@ func (fx *nginxFixture) start(t *testing.T, program string) {
 	nginx := exec.CommandContext(t.Context(), program, "-p", fx.nginxDir, "-c", "nginx.conf", "-e", "stderr")
 	nginx.Stderr = t.Output()
 	must(t, nginx.Start())
-	t.Cleanup(func() { _ = nginx.Wait() }) // The context has killed it.
+	t.Cleanup(func() { _ = nginx.Wait() }) // The canceled context has killed nginx.
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(nginxClientIP)}}
 	fx.transport = &http.Transport{DialContext: dialer.DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	servertest.Eventually(t, "nginx listens", func() bool {

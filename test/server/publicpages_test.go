@@ -35,7 +35,7 @@ func (w publicTribe) postText(readers, text string) (seq string) {
 	return w.post(readers, fmt.Sprintf(`{"text":{"text":%q}}`, text))
 }
 
-// structuredData returns what a page tells search engines.
+// structuredData returns a page's JSON-LD data for search engines.
 func structuredData(t *testing.T, a servertest.Response) (things []map[string]any) {
 	t.Helper()
 	_, rest, _ := strings.Cut(a.Text, `<script type="application/ld+json">`)
@@ -286,7 +286,7 @@ func TestPublicPages_OmitLargeImageWithoutThumbnail(t *testing.T) {
 	}
 }
 
-// Pages have no label for words that are forwarded or generated, so these must not get there.
+// Public pages cannot label text as forwarded or generated, so they must omit such posts.
 func TestPublicPages_OmitForwardedPosts(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())

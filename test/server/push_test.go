@@ -15,7 +15,7 @@ func TestWebPush_GeneratedKeySurvivesRestart(t *testing.T) {
 	t.Parallel()
 	signed := make(chan string, 10)
 	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body) // internal/service/push tests what it says.
+		_, _ = io.Copy(io.Discard, r.Body) // internal/service/push tests the payload.
 		signed <- r.Header.Get("Authorization")
 		w.WriteHeader(http.StatusCreated)
 	}))

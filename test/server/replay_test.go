@@ -62,7 +62,7 @@ func TestReplay_ReproducesLog(t *testing.T) {
 	}
 }
 
-// visibleEvents is what a visitor reads in the one conversation that they are in.
+// visibleEvents returns the events that a user can read in their only conversation.
 func (s *testServer) visibleEvents(t *testing.T, user string) []*pb.Event {
 	t.Helper()
 	token, err := s.UserToken(user)

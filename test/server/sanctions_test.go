@@ -27,7 +27,8 @@ func TestSanctions_LimitAppliesOnEveryTransport(t *testing.T) {
 	message := `{"conversation_id":` + group + `,"content":{"text":{"text":"hi"}}}`
 	wantEverywhere := func(status int, reason string) {
 		t.Helper()
-		// A reply precedes its events. Once another command on the user returns, they have been published.
+		// A command's reply precedes its events. Run another command on the user to wait until the events are
+		// published.
 		s.Post(t, "Users.Create", `{"user_id":"eve"}`, bearer(key)...).Want(t, 200, "")
 		for _, credentials := range [][]string{bearer(token), bearer(token), bearer(key, "eve")} { // The second is cached.
 			s.Post(t, "Messages.Send", message, credentials...).Want(t, status, reason)

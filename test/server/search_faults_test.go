@@ -48,7 +48,7 @@ func TestSearch_ReportsIncompleteResultsOnCorruption(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	id := s.OpenDirect(t)
 	words := []string{}
-	for initial := 'a'; initial <= 'z'; initial++ { // Each has a row of its own, which fills a block.
+	for initial := 'a'; initial <= 'z'; initial++ { // Each initial has its own index row, which fills a block.
 		var text []string
 		for range 150 {
 			text = append(text, fmt.Sprintf("%c%x", initial, randomBytes(9)[1:]))
@@ -57,7 +57,7 @@ func TestSearch_ReportsIncompleteResultsOnCorruption(t *testing.T) {
 		s.SendText(t, "ann", id, strings.Join(text, " "))
 	}
 	s.sendIndexedOnly(t, "the end")
-	must(t, s.Index.Purge(t.Context())) // Then it is all in a table.
+	must(t, s.Index.Purge(t.Context())) // The purge writes the whole index to an SSTable.
 	s.Close(t)
 	for _, path := range filesIn(filepath.Join(s.Dir, datadir.Index)) {
 		if table := servertest.ReadFile(t, path); filepath.Ext(path) == ".sst" && len(table) > 20_000 {

@@ -16,7 +16,8 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// sendIndexedOnly sends a text, and so many after it that only the index finds it. It returns when the index has them.
+// sendIndexedOnly sends a text, followed by enough messages that a search can find the text only through the index. It
+// waits until the messages are indexed.
 func (s *testServer) sendIndexedOnly(t *testing.T, text string) (conversation json.Number, seq uint64) {
 	t.Helper()
 	conversation = s.OpenDirect(t)
@@ -61,7 +62,7 @@ func TestSearch_PurgesDeletedWords(t *testing.T) {
 		} else {
 			s.MustCall(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))
 		}
-		s.purgeAndClose(t, 24*time.Hour) // At once: the purge has to wait for the index.
+		s.purgeAndClose(t, 24*time.Hour) // Purge immediately, so that the purge has to wait for the index.
 		if left := findInFiles(t, s.Dir, "kingfisher"); len(left) > 0 {
 			t.Errorf("erased: %v; there is still %v", erased, left)
 		}
@@ -99,7 +100,7 @@ func TestSearch_RebuildsCorruptIndex(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := startServer(t, t.TempDir())
 			s.sendIndexedOnly(t, "kingfisher")
-			must(t, s.Index.Purge(t.Context())) // Then it is all in a table.
+			must(t, s.Index.Purge(t.Context())) // The purge writes the whole index to an SSTable.
 			s.Close(t)
 			for _, file := range filesIn(filepath.Join(s.Dir, datadir.Index)) {
 				must(t, os.WriteFile(file, spoil(file, servertest.ReadFile(t, file)), 0o600))
@@ -135,5 +136,5 @@ func TestSearch_KeepsNoIndexWhenDisabled(t *testing.T) {
 	if err := (&cli.SearchRebuildCmd{AdminFlags: s.adminFlags()}).Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "search = false") {
 		t.Errorf("kith search rebuild says %v", err)
 	}
-	s.wantFound(t, "kingfisher") // It is among the latest messages.
+	s.wantFound(t, "kingfisher") // The word is in one of the latest messages.
 }

@@ -58,7 +58,7 @@ func TestServerKeys_ModerateScopeCannotErase(t *testing.T) {
 	s.Post(t, "Ages.Correct", child, users...).Want(t, 200, "")
 }
 
-// Each method is called with an empty request, which must not break it either.
+// The test calls each method with an empty request, which the method must also handle safely.
 func TestServerKeys_EveryMethodChecksScopeAndSetsNoCookie(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -83,7 +83,8 @@ func TestServerKeys_EveryMethodChecksScopeAndSetsNoCookie(t *testing.T) {
 		try("nobody", false, nil)
 		try("a person", m.AsUser != "", bearer(ann))
 		try("a person as another", false, bearer(ann, "bob"))
-		needsTwo := m.Name == "Translations.Translate" || m.Name == "Translations.Transcribe" // They spend a quota, and show a message.
+		// These methods need two scopes, because they spend quota and reveal a message.
+		needsTwo := m.Name == "Translations.Translate" || m.Name == "Translations.Transcribe"
 		for scope, key := range keys {
 			try(scope+" as a user", scope == m.AsUser && !needsTwo, bearer(key, "bob"))
 			try(scope+" as the tenant", scope == m.AsTenant, bearer(key))

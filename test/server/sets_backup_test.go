@@ -24,8 +24,9 @@ import (
 
 var backupRounds = flag.Int("backups", 2, "how many backups TestSetsBackup_KeepsEachTellOnce restores")
 
-// Each new group tells its creator, who is in the other set half of the time. If the snapshots were from different
-// instants, a group would lack its dialog, or a user would have received a tell that was never sent.
+// Each new group sends a tell to its creator, who is in the other replica set half of the time. If the sets' snapshots
+// were from different instants, a group would lack its dialog, or a user would have received a tell that was never
+// sent.
 func TestSetsBackup_KeepsEachTellOnce(t *testing.T) {
 	t.Parallel()
 	a, b := startTwoSets(t)

@@ -88,7 +88,8 @@ func measurePages(b *testing.B, s *servertest.Server, tribe uint64, name string)
 	} {
 		req := s.Host.Registry.ByName(page.method).New()
 		must(b, protojson.Unmarshal([]byte(page.request), req))
-		call, _ := s.Host.Registry.NewInternalCall(entity.UserCaller(s.Tenants.Named("demo").Number, page.user, "cli"), req) // It addresses the caller.
+		// The call is addressed to the caller's own entity.
+		call, _ := s.Host.Registry.NewInternalCall(entity.UserCaller(s.Tenants.Named("demo").Number, page.user, "cli"), req)
 		b.Run(name+"/"+page.method, func(b *testing.B) {
 			runtime.LockOSThread()
 			defer runtime.UnlockOSThread()

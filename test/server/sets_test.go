@@ -89,7 +89,7 @@ func TestSplit_KeepsTokensAndPositionsValid(t *testing.T) {
 	device.Close()
 
 	b := a.splitOff(t, "b")
-	g := a.startGateway(t, "g", invitation) // It knows only the address of a.
+	g := a.startGateway(t, "g", invitation) // The gateway knows only node a's address.
 	for i := range 3 {
 		b.SendText(t, ann, id, fmt.Sprint(i))
 		device = dialDevice(t, g.Socket, a.DeviceToken(t, bob, "phone", time.Hour), known)

@@ -29,7 +29,7 @@ func newBenchServer(b *testing.B) *testServer {
 	return s
 }
 
-// A benchConn is an HTTP connection without goroutines, so that its CPU time is that of its caller.
+// A benchConn is an HTTP connection without goroutines, so all of its CPU time is spent on the caller's thread.
 type benchConn struct {
 	b    *testing.B
 	conn net.Conn
@@ -61,15 +61,15 @@ func (c *benchConn) read(field string) string {
 	return value
 }
 
-// serverCPUTime returns the CPU time of the process without that of this thread.
+// serverCPUTime returns the CPU time of the process, excluding the current thread.
 func serverCPUTime(b *testing.B) time.Duration {
 	var all, mine syscall.Rusage
 	must(b, errors.Join(syscall.Getrusage(syscall.RUSAGE_SELF, &all), syscall.Getrusage(syscall.RUSAGE_THREAD, &mine)))
 	return time.Duration(all.Utime.Nano() + all.Stime.Nano() - mine.Utime.Nano() - mine.Stime.Nano())
 }
 
-// BenchmarkRefresh measures how a device gets its next tokens over HTTP, durably. In each round 2,000
-// people do it, 50 at a time, whose entities are not in memory.
+// BenchmarkRefresh measures a durable token refresh over HTTP. In each round, 2,000 users whose entities are not in
+// memory refresh their tokens, 50 at a time.
 func BenchmarkRefresh(b *testing.B) {
 	const people, atOnce = 2000, 50
 	s := newBenchServer(b)
@@ -102,7 +102,7 @@ func BenchmarkRefresh(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// BenchmarkPasswords measures how long a message takes, in turns alone and while the server hashes as many
+// BenchmarkPasswords measures message latency, alternating between an idle server and a server that hashes as many
 // passwords as it can.
 func BenchmarkPasswords(b *testing.B) {
 	s := newBenchServer(b)

@@ -24,7 +24,8 @@ func TestSignIn_CookieIsHTTPOnlyAndNeedsInstallation(t *testing.T) {
 	if refused != nil {
 		t.Fatal(refused)
 	}
-	for _, id := range []string{`"3"`, `"4"`, `"5"`} { // Also within one second, the new token works and the old one does not.
+	// Even within the same second, the new token works and the old token does not.
+	for _, id := range []string{`"3"`, `"4"`, `"5"`} {
 		s.Post(t, "Devices.SignOut", `{"device_id":"`+who.Device+`"}`, bearer(token)...).Want(t, 200, "")
 		next := s.Post(t, "SignIn.Finish", strings.Replace(signUp, `"1"`, id, 1)).Want(t, 200, "").Field("access_token")
 		s.Post(t, "Devices.List", `{}`, bearer(token)...).Want(t, 401, "")

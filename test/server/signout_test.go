@@ -23,7 +23,7 @@ const noPings = "tenants.demo.policy.ping_interval=10m"
 // deviceSocket is a device's connection, which records its close code.
 type deviceSocket struct {
 	*client.Client
-	closed chan uint32 // the code
+	closed chan uint32
 }
 
 // socketURLs returns the WebSocket and raw TCP addresses.
@@ -61,7 +61,7 @@ func wantSignedOut(t *testing.T, err error) {
 	}
 }
 
-// A laptop is stolen. It has connections on every transport, and the server remembers its token.
+// A stolen laptop has connections on every transport, and the server has cached its token.
 func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), noPings)
@@ -79,7 +79,7 @@ func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 		ours = append(ours, kept)
 	}
 	must(t, s.callWithToken(t, laptop, "Devices.List", "{}"))
-	for _, c := range his { // They work until the sign-out.
+	for _, c := range his { // The laptop's connections work until the sign-out.
 		_, err := c.CallJSON(t.Context(), "Devices.List", []byte("{}"))
 		must(t, err)
 	}
@@ -113,7 +113,7 @@ func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 	s = startServer(t, s.Dir)
 	shut()
 	must(t, s.callWithToken(t, phone, "Devices.List", "{}"))
-	newer := s.DeviceToken(t, "ann", "laptop", -time.Second) // Whoever finds it signs in.
+	newer := s.DeviceToken(t, "ann", "laptop", -time.Second) // The laptop signs in again.
 	must(t, s.callWithToken(t, newer, "Devices.List", "{}"))
 	wantSignedOut(t, s.callWithToken(t, laptop, "Devices.List", "{}")) // The new token does not revive the old one.
 	c, err := dialAs(t, s.socketURLs()[0], newer)
@@ -121,7 +121,7 @@ func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 	c.Close()
 }
 
-// Whoever connects at the very moment is refused, or is in and then out.
+// A connection that races with the sign-out is either rejected, or accepted and then closed.
 func TestSignOut_EndsConcurrentConnections(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), noPings)
@@ -164,7 +164,6 @@ func TestSignOut_EndsConcurrentConnections(t *testing.T) {
 	}
 }
 
-// The answer comes before the end.
 func TestSignOut_RepliesBeforeDisconnecting(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), noPings)

@@ -17,8 +17,8 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// corruptDataDir is the data folder of a stopped server in which one block of the messages of
-// a conversation is damaged; there is another.
+// corruptDataDir returns the data directory of a stopped server with two conversations. One block of the messages in
+// bad is corrupt, and good is intact.
 func corruptDataDir(t *testing.T) (dir string, bad, good json.Number) {
 	t.Helper()
 	dir = t.TempDir()
@@ -32,7 +32,7 @@ func corruptDataDir(t *testing.T) (dir string, bad, good json.Number) {
 	noise := rand.NewChaCha8([32]byte{})
 	for range 100 {
 		text := make([]byte, 600)
-		_, _ = noise.Read(text) // It never fails.
+		_, _ = noise.Read(text) // Read never fails.
 		s.SendText(t, "ann", bad, base64.StdEncoding.EncodeToString(text))
 	}
 	s.SendText(t, "bob", good, "hello")
@@ -44,7 +44,7 @@ func corruptDataDir(t *testing.T) (dir string, bad, good json.Number) {
 func (s *testServer) corruptBlock(t *testing.T) {
 	t.Helper()
 	s.Close(t)
-	startServer(t, s.Dir).Close(t) // Which writes the log into a table.
+	startServer(t, s.Dir).Close(t) // A restart flushes the write-ahead log to an SSTable.
 	tables, err := filepath.Glob(filepath.Join(s.Dir, datadir.Store, "*.sst"))
 	must(t, err)
 	var largest []byte
@@ -61,8 +61,8 @@ func (s *testServer) corruptBlock(t *testing.T) {
 	must(t, os.WriteFile(name, largest, 0o600))
 }
 
-// One bad block: who reads it gets an error, everybody else goes on, the operator
-// hears of it at every place, and the rest can be saved.
+// With one corrupt block, only requests that read the block fail. The server reports the corruption to the operator,
+// and the remaining data can be salvaged.
 func TestStore_CorruptBlockLosesOnlyItsRows(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -166,7 +166,7 @@ func TestTenantDeletion_ReportsUnwritableErasureList(t *testing.T) {
 	startServer(t, s.restoreWithKeys(t, backup)).wantAccess(t, 401, token)
 }
 
-// A tenant whose secrets are lost is not served. That must neither delete it nor skip its erasures.
+// The server does not serve a tenant whose secrets are lost. It must still keep the tenant and apply its erasures.
 func TestTenantDeletion_SparesUnservedTenant(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -95,7 +95,8 @@ func TestTenantRegistry_LifecycleOnThreeNodes(t *testing.T) {
 	a.wantEqualStores(t, 3)
 }
 
-// testTenantLifecycle checks each change on the node that made it without waiting.
+// testTenantLifecycle checks that each change takes effect at once on the node that made it, and on the other nodes
+// after they catch up.
 func testTenantLifecycle(t *testing.T, a, b, c *testServer) {
 	everywhere := func(first *testServer, status int, credentials ...string) {
 		t.Helper()
@@ -303,7 +304,8 @@ func TestTenantRegistry_ReusedNameAndKeyRejectOldTokens(t *testing.T) {
 func TestTenantRegistry_EncryptsSecretsWithKeyOutsideStore(t *testing.T) {
 	t.Parallel()
 	checks := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, `{"refused": true, "reason": "seen by the webhook"}`) // The test fails without it.
+		// A write error makes the test fail.
+		_, _ = io.WriteString(w, `{"refused": true, "reason": "seen by the webhook"}`)
 	}))
 	defer checks.Close()
 	s := startServer(t, t.TempDir())

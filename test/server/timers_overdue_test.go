@@ -11,7 +11,7 @@ import (
 func TestTimers_OverdueRunBeforeServing(t *testing.T) {
 	t.Parallel()
 	const life = time.Minute
-	// One Step then deletes 100 messages, and these need two.
+	// With these settings, one Step deletes 100 messages, so this test's messages need two Steps.
 	settings := []string{"tenants.demo.policy.auto_delete_step=1s", "tenants.demo.policy.step_reads=2000"}
 	s := startServer(t, t.TempDir(), settings...)
 	chat := s.OpenDirect(t)

@@ -47,7 +47,7 @@ func TestTranslations_RefuseCommentsOfProtectedTribe(t *testing.T) {
 	seq := b.send("Take the north path")
 	forward := `{"to_conversation_id":` + elsewhere + `,"conversation_id":` + b.group + `,"seqs":[` + seq + `]}`
 	b.translate(b.bob, seq, "es").Want(t, 200, "north")
-	b.translate(b.cat, seq, "es").Want(t, 200, "north") // Who only visits.
+	b.translate(b.cat, seq, "es").Want(t, 200, "north") // Cat is only a visitor.
 	b.ann.call("Modes.SetProtected", `{"conversation_id":%s,"on":true}`, tribe.id)
 	b.translate(b.bob, seq, "fr").Want(t, 403, "protected")
 	b.translate(b.cat, seq, "fr").Want(t, 403, "protected")

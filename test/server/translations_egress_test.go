@@ -53,7 +53,7 @@ func TestTranslations_CommentNeedsPermissionAndPermanentPost(t *testing.T) {
 	b.ann.call("Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"ACQUAINTED"}`)
 	seq := comment()
 	b.translate(b.bob, seq, "es").Want(t, 200, "north")
-	b.translate(b.cat, seq, "es").Want(t, 403, "author") // Who only visits.
+	b.translate(b.cat, seq, "es").Want(t, 403, "author") // Cat is only a visitor.
 	b.ann.call("Timers.SetAutoDelete", `{"conversation_id":%s,"seconds":86400}`, tribe.id)
 	b.translate(b.bob, comment(), "es").Want(t, 403, "disappear")
 }

@@ -20,7 +20,8 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// A translationFixture is a server with a translator and a transcriber, and a group of three people who have agreed to both.
+// A translationFixture is a server with a translator and a transcriber, and a group of three users who have consented
+// to both.
 type translationFixture struct {
 	*testServer
 	provider      *fake.Server
@@ -114,12 +115,12 @@ func fixedResponse(status int, kind, body string) http.HandlerFunc {
 	}
 }
 
-// textResponse answers both as a model and as a transcriber.
+// textResponse returns a handler whose response is valid both for a language model and for a transcriber.
 func textResponse(text string) http.HandlerFunc {
 	return fixedResponse(200, "application/json", `{"text":"`+text+`","choices":[{"message":{"content":"`+text+`"},"finish_reason":"stop"}]}`)
 }
 
-// silentWAV returns a WAV with a tag.
+// silentWAV returns a silent WAV file with ann's user ID in a metadata tag.
 func silentWAV(seconds int) []byte {
 	le := binary.LittleEndian
 	chunk := func(name string, body []byte) []byte {
@@ -205,10 +206,11 @@ func TestTranslations_CacheRevealsNothingAboutOthers(t *testing.T) {
 	if time.Since(began) < took {
 		t.Error("the author can tell from the speed that somebody has translated the message")
 	}
-	b.translate(b.bob, seq, "es").Want(t, 200, "hola") // It costs nothing, or there would be no quota for it.
+	b.translate(b.bob, seq, "es").Want(t, 200, "hola") // The repeat is free. Otherwise, it would exceed bob's quota.
 	b.wantRequests(t, 1)
 	guess := b.send(text)
-	b.translate(b.ann, guess, "es").Want(t, 413, "5000 characters") // She has paid for the first, like everybody.
+	// Ann was charged for her first translation, although it was cached.
+	b.translate(b.ann, guess, "es").Want(t, 413, "5000 characters")
 	b.translate(b.cat, guess, "es").Want(t, 200, "hola")
 	b.wantRequests(t, 2)
 
@@ -259,7 +261,7 @@ func TestTranslations_RecheckConsentAfterQueueing(t *testing.T) {
 	for range 4 {
 		go func() { waited <- b.transcribe(b.bob, voice) }()
 	}
-	(<-waited).Want(t, 429, "at once") // So the other three have arrived.
+	(<-waited).Want(t, 429, "at once") // The rejection shows that the other three requests have arrived.
 	b.bob.call("Consents.Withdraw", `{"purpose":"transcription"}`)
 	close(goOn)
 	for range 3 {
@@ -344,12 +346,12 @@ func TestTranslations_SilentProviderTimesOut(t *testing.T) {
 func TestTranslations_SendAtMostFiveMinutesOfAudio(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t, "tenants.demo.policy.transcribed_seconds_per_day=300")
-	// None says how long it is.
+	// None of the messages declares its duration.
 	long := b.sendVoice(silentWAV(302))
 	short := b.sendVoice(silentWAV(200))
 	other := b.sendVoice(silentWAV(199))
 	b.transcribe(b.bob, long).Want(t, 413, "5 minutes")
-	b.respondWith(fixedResponse(500, "text/plain", "")) // That costs the person only the least.
+	b.respondWith(fixedResponse(500, "text/plain", "")) // A failed request costs the user only the minimum charge.
 	b.transcribe(b.bob, short).Want(t, 503, "is not responding")
 	b.script.Store(nil)
 	for range 2 {
@@ -361,7 +363,7 @@ func TestTranslations_SendAtMostFiveMinutesOfAudio(t *testing.T) {
 	if all := b.wantRequests(t, 2); !strings.Contains(all, `filename="voice.wav"`) {
 		t.Error("the file has another name than voice.wav")
 	}
-	b.transcribe(b.cat, short).Want(t, 200, "stand-in") // A transcript is for one person.
+	b.transcribe(b.cat, short).Want(t, 200, "stand-in") // Transcripts are not shared between users.
 	b.ann.call("Messages.Revoke", `{"conversation_id":%s,"seq":%s}`, b.group, short)
 	b.transcribe(b.bob, short).Want(t, 404, "revoked")
 	b.wantRequests(t, 3)
@@ -386,7 +388,7 @@ func TestTranslations_LibreTranslateRequest(t *testing.T) {
 	}
 }
 
-// With APERTIUM_URL, the address of an apertium-apy that has apertium-eng-spa, it asks that instead of a recording.
+// The test uses recorded responses, unless APERTIUM_URL is the address of an apertium-apy server with apertium-eng-spa.
 func TestTranslations_ApertiumDetectsLanguage(t *testing.T) {
 	t.Parallel()
 	settings := []string{"tenants.demo.translator.kind=apertium"}
@@ -461,19 +463,20 @@ func TestTranslations_CoalesceConcurrentRequests(t *testing.T) {
 	goOn := make(chan struct{})
 	ended := make(chan servertest.Response, 32)
 	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
-		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "popular") { // Without the body, the test fails.
+		// A read error makes the test fail.
+		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "popular") {
 			<-goOn
 		}
 		textResponse("hola")(w, r)
 	})
-	for n := range 6 { // With three requests each, they are more than the turns.
+	for n := range 6 { // Six users with three requests each exceed the limit on concurrent provider requests.
 		p := b.clientFor(t, fmt.Sprint("reader", n))
 		p.call("Groups.Join", `{"conversation_id":%s}`, b.group)
 		p.consentToTranslation()
 		for range 4 {
 			go func() { ended <- b.translate(p, popular, "es") }()
 		}
-		(<-ended).Want(t, 429, "at once") // So the other three have arrived.
+		(<-ended).Want(t, 429, "at once") // The rejection shows that the other three requests have arrived.
 	}
 	got := b.translate(b.bob, other, "es")
 	close(goOn)

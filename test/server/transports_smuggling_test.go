@@ -13,11 +13,10 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// headerEnd is the end of a header.
 const headerEnd = "\r\n\r\n"
 
-// smugglingAttacks change an ordinary request into one that a proxy in front may read
-// differently, and so hide a second request in it: old becomes new.
+// smugglingAttacks turn an ordinary request into one that a reverse proxy may parse differently, which could hide a
+// second request. Each attack replaces old with new.
 var smugglingAttacks = []struct{ name, old, new string }{
 	{"a first line that ends with a line feed alone", " HTTP/1.1\r\n", " HTTP/1.1\n"},
 	{"a line feed alone before the first line", "GET ", "\nGET "},
@@ -89,7 +88,7 @@ func TestTransports_RejectRequestSmuggling(t *testing.T) {
 				if request == l.request {
 					t.Fatalf("%s: there is no %q in the request", a.name, a.old)
 				}
-				// One that was hidden would be answered, too, or tell by its status.
+				// A smuggled request would cause a second response or a different status.
 				got := responseStatuses(t, l.addr, request+l.request)
 				if len(got) != 1 || got[0] < 400 || got[0] >= 600 {
 					t.Errorf("%s is answered with %v, want one refusal", a.name, got)
@@ -99,13 +98,13 @@ func TestTransports_RejectRequestSmuggling(t *testing.T) {
 	}
 }
 
-// responseStatuses sends bytes on a connection of their own, says that there are no more, and
-// returns the statuses of what came back until the server ended it.
+// responseStatuses sends request on a new connection and closes the write side. It returns the status of each response
+// that arrives before the server closes the connection.
 func responseStatuses(t *testing.T, addr, request string) (all []int) {
 	t.Helper()
 	c, err := net.Dial("tcp", addr)
 	must(t, err)
-	defer func() { _ = c.Close() }() // All of it was read.
+	defer func() { _ = c.Close() }() // All responses have been read by then.
 	must(t, c.SetDeadline(time.Now().Add(servertest.Timeout)))
 	_, err = io.WriteString(c, request)
 	must(t, err)

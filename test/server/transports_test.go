@@ -60,7 +60,7 @@ func TestTransports_ReturnSameResults(t *testing.T) {
 	for _, call := range []struct {
 		who             map[string]transportCall
 		method, request string
-		refused         uint32 // the code; 0: it is not
+		refused         uint32 // the expected error code, or 0 for success
 	}{
 		{who: ann, method: "Groups.Create", request: `{"request_id":"g","name":"Three transports"}`},
 		{who: ann, method: "Directs.Open", request: `{"user_id":"bob","request_id":"d"}`},

@@ -16,7 +16,7 @@ import (
 
 // webhookEndpoint is a tenant's server that records webhook requests.
 type webhookEndpoint struct {
-	bodies   chan string // the bodies that it has accepted
+	bodies   chan string // the accepted request bodies
 	down     atomic.Bool
 	settings []string
 }
@@ -28,7 +28,7 @@ func newWebhookEndpoint(t *testing.T) *webhookEndpoint {
 			w.WriteHeader(http.StatusBadGateway)
 			return
 		}
-		body, _ := io.ReadAll(r.Body) // A part is searched as well.
+		body, _ := io.ReadAll(r.Body) // A partial body is still searched.
 		h.bodies <- string(body)
 		if strings.Contains(string(body), "advertising") {
 			w.WriteHeader(http.StatusForbidden)
@@ -49,7 +49,7 @@ func (h *webhookEndpoint) await(t *testing.T, text string) (body string) {
 	return body
 }
 
-// The log of the person is long gone when the endpoint answers again.
+// The erased user's log is already deleted when the endpoint recovers.
 func TestWebhooks_ReportErasedAccounts(t *testing.T) {
 	t.Parallel()
 	h := newWebhookEndpoint(t)
@@ -62,7 +62,7 @@ func TestWebhooks_ReportErasedAccounts(t *testing.T) {
 	s = startServer(t, s.Dir, h.settings...)
 	var body string
 	for _, user := range []string{"ann", "bob"} {
-		for previous := body; body == previous; { // Delivery is at least once, so a restart can repeat it.
+		for previous := body; body == previous; { // Delivery is at least once, so a restart can repeat an event.
 			body = h.await(t, `"account.erased"`)
 		}
 		want := `"data":{"tenant":"demo","user_id":"` + user + `","event":{"type":"AccountErased"`

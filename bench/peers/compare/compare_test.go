@@ -14,7 +14,8 @@ import (
 	"kith/loadtest/exit"
 )
 
-// scripted compares servers whose rounds cost what the script says, in µs a message. A round that costs 0 loses a message.
+// scripted compares fake servers. script gives each server's cost in each round, in µs per message. A round with a cost
+// of 0 loses a message.
 func scripted(t *testing.T, script map[string][]float64, keys ...string) (c *Comparison, order []string) {
 	var kinds []servers.Kind
 	for _, key := range keys {

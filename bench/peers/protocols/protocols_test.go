@@ -19,13 +19,14 @@ func (tr *transcript) add(format string, args ...any) error {
 	return nil
 }
 
-func (tr *transcript) Send(b []byte)              { _ = tr.add("client %q", b) } // It never fails.
+func (tr *transcript) Send(b []byte)              { _ = tr.add("client %q", b) } // add never fails.
 func (tr *transcript) Ready() error               { return tr.add("ready") }
 func (tr *transcript) Acked(n uint64) error       { return tr.add("acked %d", n) }
 func (tr *transcript) Received(text []byte) error { return tr.add("heard %q", text) }
 
-// Each file is the beginning of a connection to the real server, in the version that README.md names. Its first line has the client's
-// fields. The test plays the lines "server" and "send", and the client has to produce all others.
+// Each file in testdata records the start of a connection to the real server, in the version that README.md names. The
+// first line has the client's fields. The test replays the "server" and "send" lines, and the client must produce all
+// other lines.
 func TestClients_MatchRecordedSessions(t *testing.T) {
 	for name, client := range map[string]simclient.PeerProtocol{
 		"centrifugo": &Centrifugo{}, "ejabberd": &XMPP{}, "ejabberd-room": &XMPP{}, "mosquitto": &MQTT{}, "nats": &NATS{},

@@ -17,7 +17,7 @@ import (
 
 func TestUsage_IncludesChildProcesses(t *testing.T) {
 	s := &instance{dir: t.TempDir()}
-	// Only the grandchild works. It ends when its parent does.
+	// Only the grandchild process uses CPU. It exits when its parent exits.
 	if err := s.launch(s.command("sh", "-c", `sh -c 'while kill -0 $PPID; do :; done' & wait`)); err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestLogin_RetriesAreBounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = ln.Close() }) // Nothing is lost.
+		t.Cleanup(func() { _ = ln.Close() }) // A failed close loses no data.
 		go dropThenGreet(ln, drops)
 		speak := func(*simclient.User) simclient.PeerProtocol { return &protocols.NATS{} }
 		server := &loadtest.Server{Address: ln.Addr().String(), Peer: peer{&instance{}, clientConfig{newProtocol: speak}}}
@@ -66,7 +66,7 @@ func TestLogin_RetriesAreBounded(t *testing.T) {
 	}
 }
 
-// dropThenGreet ends some connections, and lets all later ones in like NATS, until ln is closed.
+// dropThenGreet closes the first drops connections, and greets later connections as NATS does, until ln is closed.
 func dropThenGreet(ln net.Listener, drops int) {
 	for ; ; drops-- {
 		conn, err := ln.Accept()
@@ -75,9 +75,9 @@ func dropThenGreet(ln net.Listener, drops int) {
 		}
 		defer conn.Close()
 		if drops > 0 {
-			_ = conn.(*net.TCPConn).CloseWrite() // If one of these fails, so does the load.
+			_ = conn.(*net.TCPConn).CloseWrite() // An error here makes the load run fail.
 		} else {
-			_, _ = conn.Write([]byte("PONG\r\n")) // Likewise.
+			_, _ = conn.Write([]byte("PONG\r\n")) // An error here makes the load run fail.
 		}
 	}
 }

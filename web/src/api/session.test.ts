@@ -9,7 +9,7 @@ const base64 = (claims: object) =>
 const token = (sub: string) =>
   `eyJhbGciOiJFZERTQSJ9.${base64({ sub, tenant: 'demo', device: 'phone', exp: 1 })}.c2lnbmVk`;
 
-/** storage is what browsers have for a tab, and for all tabs. */
+/** storage returns a fake sessionStorage or localStorage. */
 function storage() {
   const rows = new Map<string, string>();
   return {

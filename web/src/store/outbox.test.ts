@@ -29,7 +29,10 @@ vi.doMock('./persist.ts', () => ({
 }));
 const { resend, restore, flush, outbox, enqueue, markFailed } = await import('./outbox.ts');
 
-/** afterACut has a small letter for each call that leaves, and a capital for its reply. */
+/**
+ * afterACut queues actions offline and reconnects. It returns a lowercase letter for each call sent, and an uppercase
+ * letter for each reply.
+ */
 async function afterACut(...actions: [string, object][]) {
   [connected.value, happened.length] = [false, 0];
   const all = actions.map(([method, request], i) => enqueue(method as never, request as never, { id: 'abcd'[i]! }));

@@ -29,7 +29,7 @@ vi.mock('./persist.ts', () => ({
   load: async () => new Map(),
 }));
 
-/** synced are the next pages of a sync. */
+/** synced holds the next replies to Dialogs.Sync. */
 const synced: object[] = [];
 Object.defineProperty(replies, 'Dialogs.Sync', { get: () => synced.shift() ?? { token: 'new' } });
 

@@ -11,7 +11,8 @@ const first = (file: string, language: string, query: string) =>
 
 describe('emoji are found', () => {
   it('by their names, with the best one first', () => {
-    expect(first(en, 'en', 'cat')[0]).toBe('😹'); // A cat with tears, not the grinning cat that stands before it.
+    // The cat with tears ranks above the grinning cat, which comes first in the list.
+    expect(first(en, 'en', 'cat')[0]).toBe('😹');
     expect(first(en, 'en', 'sail')).toContain('⛵');
   });
   it('by other words', () => expect(first(en, 'en', 'happy smi')).toContain('😀'));

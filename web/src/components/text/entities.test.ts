@@ -4,7 +4,7 @@ import { mentionQuery, splitIntoMessages, insertMention, trimmed, applyInput, ty
 const maya = { type: 'mention', offset: 3, length: 5, value: 'ann' };
 const written: RichText = { text: 'Hi @Maya, come', marks: [maya] };
 
-/** marked shows marks by the text that they cover. */
+/** marked returns the text that each mark covers. */
 const marked = ({ text, marks = [] }: RichText) => marks.map((m) => text.slice(m.offset, (m.offset ?? 0) + m.length!));
 const type = (text: string, caret: number) => applyInput(written, text, caret);
 

@@ -6,7 +6,7 @@ import type { TextEntity } from '@kith/sdk/types';
 import { commonTLDs } from './links.ts';
 import { findTypedMentions, flatten, hostOf, matchesHost, spansOf, type Span } from './spans.ts';
 
-/** drawn writes parts as tags, to see what is in what. */
+/** drawn renders spans as tags, to show how they nest. */
 function drawn(text: string, entities: TextEntity[] = []): string {
   const draw = (from: number, to: number, parts: Span[]): string => {
     let out = '';

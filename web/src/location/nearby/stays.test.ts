@@ -13,7 +13,7 @@ const rows = (text: string) =>
     .map((line) => line.split('\t') as [string, string, string, string, string, string]);
 const [day, tick] = [86_400_000, 900_000];
 
-/** phone returns a device that keeps its memory as text, like a page. */
+/** phone returns a fake device that stores its state as JSON, as the web client does. */
 function phone() {
   const device = {
     stays: {} as Stays,

@@ -27,7 +27,7 @@ test.each([1, 2, 3, 4, 5])('messages arrive once and in order despite loss, dupl
     for (const { channel } of ends) channel.send(message);
     vi.advanceTimersByTime(random(500));
   }
-  vi.runAllTimers(); // It throws unless both sides fall silent.
+  vi.runAllTimers(); // Throws unless both sides stop sending.
   for (const { received } of ends) expect(received).toEqual(messages);
 });
 

@@ -17,9 +17,10 @@ test('the first unread message is the one that the log has, or the least that it
   expect(firstUnread(logOf(1, 9), { read: 4, unread: 5 }, 'ann', 0)).toBe(5);
   expect(firstUnread(logOf(1, 9), { read: 4, unread: 5 }, 'ann', 7)).toBe(8);
   expect(firstUnread(logOf(1, 9), { read: 4, unread: 5 }, 'ann', 9)).toBe(Infinity);
-  expect(firstUnread(logOf(7, 9), { read: 4, unread: 3 }, 'ann', 0)).toBe(7); // 5 and 6 were no messages.
+  expect(firstUnread(logOf(7, 9), { read: 4, unread: 3 }, 'ann', 0)).toBe(7); // Events 5 and 6 were not messages.
   expect(firstUnread(logOf(7, 9), { read: 4, unread: 5 }, 'ann', 0)).toBe(5);
-  expect(firstUnread(logOf(7, 9, { after: true }), { read: 4, unread: 3 }, 'ann', 0)).toBe(5); // The three may be anywhere.
+  // The three unread messages may be anywhere after the read marker.
+  expect(firstUnread(logOf(7, 9, { after: true }), { read: 4, unread: 3 }, 'ann', 0)).toBe(5);
   expect(firstUnread(logOf(1, 3, { after: true }), { read: 4, unread: 3 }, 'ann', 0)).toBe(5);
 });
 
@@ -37,7 +38,7 @@ interface Step {
   newest?: number;
 }
 
-/** through is a reader after some sights of ten messages each, in a chat where nothing was read. */
+/** through returns the read state of an unread chat after some steps, each of which shows ten messages. */
 const through = (is: ReadState['is'], ...steps: Step[]) =>
   steps.reduce<ReadState>(
     (reader, { first, looks = true, scrolled = 0, answer = false, newest = 100 }) => {

@@ -17,7 +17,7 @@ test('a window reaches up to now only with the last message of the newest part',
 test('on a screen of any height, a window comes to rest around what is in sight', () => {
   for (const screenful of [5, 17, 48, 110]) {
     for (let top = 0; top + screenful <= 1000; top += 37) {
-      // The index of the first message in sight.
+      // top is the index of the first visible message.
       let shown = messagesInWindow(log, between(log, top, top + screenful - 1));
       for (let moves = 0; ; moves++) {
         const above = top - log.rows.indexOf(shown[0]!);
