@@ -107,7 +107,6 @@ func TestBackup_UnderLoadIsRestorable(t *testing.T) {
 	must(t, (&cli.VerifyCmd{Dir: data, Most: 10}).Execute(&out, &out)) // Also checks that the logs have no gaps.
 }
 
-// The permissions must depend neither on the umask nor on the directory's earlier state.
 func TestDataDir_IsPrivateWithAnyUmask(t *testing.T) {
 	// Not parallel: it changes the umask.
 	defer syscall.Umask(syscall.Umask(0))
