@@ -30,13 +30,13 @@ const proofPort = 4430
 // acmeServer runs Pebble, Let's Encrypt's test ACME server, for one test. It resolves domains
 // through the test's DNS server.
 type acmeServer struct {
-	directory string         // its URL
-	roots     string         // file with the certificate that its TLS certificate is checked against
-	trusted   *x509.CertPool // has the root of the certificates that it issues
+	directory string         // URL of the ACME directory
+	roots     string         // file with the root certificate for the ACME server's own TLS
+	trusted   *x509.CertPool // root of the issued certificates
 	addresses sync.Map       // by domain
 }
 
-// lead sets the address of a domain. Other domains have none.
+// lead makes a domain resolve to an address. Other domains do not resolve.
 func (s *acmeServer) lead(domain, address string) { s.addresses.Store(domain, net.ParseIP(address)) }
 
 // settings returns the settings for a server that gets its certificate from this
@@ -49,8 +49,8 @@ func (s *acmeServer) settings(domain string) string {
 func newACMEServer(t *testing.T, lasts time.Duration) *acmeServer {
 	t.Helper()
 	for name, value := range map[string]string{
-		"PEBBLE_VA_NOSLEEP": "1", // Otherwise it waits some seconds before each check.
-		"PEBBLE_AUTHZREUSE": "0", // It checks the domain for each order.
+		"PEBBLE_VA_NOSLEEP": "1", // Skip Pebble's delay before each validation.
+		"PEBBLE_AUTHZREUSE": "0", // Validate the domain again for each order.
 	} {
 		must(t, os.Setenv(name, value))
 	}

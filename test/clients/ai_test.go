@@ -11,8 +11,8 @@ import (
 	"kith/internal/llm/fake"
 )
 
-// withAssistant starts a server whose assistant is the fake model. It returns the variables of a program that asks as somebody
-// whose group has a message about a ferry.
+// withAssistant starts a server whose assistant uses the fake model. env holds the environment variables for a client
+// program, whose user is in a group with a message about a ferry.
 func withAssistant(t *testing.T) (s *server, model *fake.Server, env []string) {
 	requireNode(t)
 	model = fake.New()
@@ -40,7 +40,8 @@ func runIn(t *testing.T, env []string, program string, args ...string) string {
 	return string(out)
 }
 
-// The cases are in npm/ai.mjs. Some of them leave endless answers, which must end at the model too.
+// The cases are in npm/ai.mjs. Some abandon an endless answer, and the server must then cancel its request to the
+// model.
 func TestAIAPI_WorksWithSDKs(t *testing.T) {
 	t.Parallel()
 	_, model, env := withAssistant(t)

@@ -11,8 +11,7 @@ import (
 	"time"
 )
 
-// caseTimeout is how long one case may take in a browser: it waits several times.
-// npm/node.mjs has the same value.
+// caseTimeout limits one test case in a browser, and allows for several waits. npm/node.mjs has the same value.
 const caseTimeout = 100 * time.Second
 
 // casePage is the path of the page in which a case runs.

@@ -62,7 +62,7 @@ func (c certificate) renew(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(string(c), "key.pem"), key, 0o600))
 }
 
-// settings returns the settings for section tls.
+// settings returns the [tls] settings that use this certificate.
 func (c certificate) settings() string {
 	return fmt.Sprintf("cert = %q\nkey = %q\n", filepath.Join(string(c), "cert.pem"), filepath.Join(string(c), "key.pem"))
 }
@@ -135,7 +135,8 @@ func TestACME_IssuesAndStores(t *testing.T) {
 	}
 }
 
-// A certificate is renewed even if no client connects. This runs in the test's process, to shorten the interval of the checks.
+// A certificate is renewed even if no client connects. This runs in the test's process, to shorten the interval of the
+// checks.
 func TestACME_Renews(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -154,7 +155,7 @@ func TestACME_Renews(t *testing.T) {
 	listener, err := tls.Listen("tcp", addr, source.Config())
 	must(t, err)
 	defer listener.Close()
-	go func() { _ = http.Serve(listener, http.NotFoundHandler()) }() // It ends with the listener.
+	go func() { _ = http.Serve(listener, http.NotFoundHandler()) }() // Serve returns when the listener is closed.
 	go source.Run(t.Context())
 	serials := map[string]bool{}
 	until(t, func() error {
@@ -170,7 +171,7 @@ func TestACME_Renews(t *testing.T) {
 	})
 }
 
-// Most first orders fail because the domain does not lead to the server yet.
+// A first certificate order usually fails because the domain does not point to the server yet.
 func TestACME_ExplainsFailedOrder(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -198,7 +199,7 @@ func TestACME_ExplainsFailedOrder(t *testing.T) {
 		return nil
 	})
 	i.lead(domain, host)
-	must(t, s.cmd.Process.Signal(syscall.SIGHUP)) // The operator has fixed it and does not want to wait.
+	must(t, s.cmd.Process.Signal(syscall.SIGHUP)) // SIGHUP retries the order immediately.
 	until(t, func() error {
 		_, err := peerCertificate(host, domain, i.trusted)
 		return err
@@ -208,7 +209,7 @@ func TestACME_ExplainsFailedOrder(t *testing.T) {
 	}
 }
 
-// The program's own commands find a server with TLS by its configuration.
+// CLI commands can reach a TLS server by reading its configuration file.
 func TestCLI_WorksOverTLS(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -20,11 +20,11 @@ import (
 // the pipes are closed, even if the tests are killed.
 type browser struct {
 	cmd *exec.Cmd
-	dir string // its profile and its log
+	dir string // holds the browser's profile and log
 	log logFile
 	to  *os.File // commands for the browser
 
-	mu      sync.Mutex // guards what is below, and writes
+	mu      sync.Mutex // guards the fields below, and writes to the pipe
 	last    uint64     // id of the last request
 	waiting map[uint64]chan message
 	tabs    map[string]*tab // by session
@@ -81,11 +81,10 @@ func (s *sharedBrowser) stop() error {
 	return s.browser.stop()
 }
 
-// chromiumProgram is its name on Debian.
+// chromiumProgram is the name of Chromium's executable on Debian.
 const chromiumProgram = "chromium"
 
-// chromiumFlags turn off its own network traffic, and keep tabs in the background as
-// fast as others.
+// chromiumFlags disable Chromium's background network traffic and its throttling of background tabs.
 var chromiumFlags = []string{
 	"--headless", "--remote-debugging-pipe", "--disable-gpu", "--disable-dev-shm-usage",
 	"--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
@@ -116,15 +115,14 @@ func startBrowser() (b *browser, err error) {
 	}
 	flags := append([]string{"--user-data-dir=" + b.dir + "/profile"}, chromiumFlags...)
 	if os.Geteuid() == 0 {
-		flags = append(flags, "--no-sandbox") // Without it, it does not start for root.
+		flags = append(flags, "--no-sandbox") // Chromium requires this flag to run as root.
 	}
-	shell, _ := exec.LookPath("chromium-headless-shell") // It is optional, and opens tabs much faster.
+	shell, _ := exec.LookPath("chromium-headless-shell") // Optional, but opens tabs much faster.
 	b.to = to
 	b.cmd = exec.Command(cmp.Or(shell, chromiumProgram), flags...)
 	b.cmd.ExtraFiles = []*os.File{hears, says} // File descriptors 3 and 4 of the browser.
 	b.cmd.Env = append(environment(), "HOME="+b.dir)
-	// All processes of the browser inherit this, so Wait returns after the last one has
-	// ended.
+	// Child processes inherit the output pipe, so Wait returns only after all of them have exited.
 	b.cmd.Stdout = &b.log
 	b.cmd.Stderr = &b.log
 	b.cmd.WaitDelay = waitTimeout

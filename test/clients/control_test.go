@@ -15,22 +15,21 @@ type controller struct {
 	t      testing.TB
 	shared *server
 
-	condition // guards what is below
+	condition // guards the fields below
 	servers   map[string]*server
 	links     map[string]*proxy
 }
 
-// An order has the fields of all requests, an answer those of all responses.
 type (
 	// controlRequest is a request from a JavaScript test to the controller.
 	controlRequest struct {
-		Server string    `json:"server"` // "": the shared one
+		Server string    `json:"server"` // empty for the shared server
 		Link   string    `json:"link"`
 		Names  []string  `json:"names"`
 		Tenant string    `json:"tenant"`
 		User   string    `json:"user"`
 		Device string    `json:"device"`
-		Life   float64   `json:"life"` // of a token, in seconds; 0: an hour
+		Life   float64   `json:"life"` // token lifetime in seconds; 0 means one hour
 		How    closeMode `json:"how"`
 		On     bool      `json:"on"`
 		Seed   uint64    `json:"seed"`
@@ -47,7 +46,7 @@ type (
 	}
 )
 
-// control returns the handler that executes orders.
+// control returns the HTTP handler of a new controller.
 func control(t testing.TB, s *server) http.Handler {
 	t.Helper()
 	c := &controller{t: t, shared: s, servers: map[string]*server{}, links: map[string]*proxy{}}
@@ -99,7 +98,7 @@ func (c *controller) contract(controlRequest) (controlResponse, error) {
 	return a, nil
 }
 
-// start starts a separate server for a test. It ends after all tests.
+// start starts a separate server for a JavaScript test. The server runs until the Go test ends.
 func (c *controller) start(controlRequest) (controlResponse, error) {
 	s := start(c.t, c.shared.origins...)
 	var name string
@@ -162,7 +161,7 @@ func (c *controller) token(o controlRequest) (controlResponse, error) {
 	return controlResponse{Token: s.tokenFor(c.t, o.Tenant, o.User, o.Device, life)}, nil
 }
 
-// link opens a link to a server.
+// link starts a proxy to a server.
 func (c *controller) link(o controlRequest) (controlResponse, error) {
 	s, err := c.server(o)
 	if err != nil {
@@ -191,7 +190,7 @@ func (c *controller) cut(o controlRequest) (controlResponse, error) {
 	return c.over(o, func(l *proxy) { l.cut(o.How) })
 }
 
-// breaking starts or stops breaking the connections of a link continuously.
+// breaking turns random connection faults on or off for a proxy.
 func (c *controller) breaking(o controlRequest) (controlResponse, error) {
 	return c.over(o, func(l *proxy) {
 		if o.On {

@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	// crashes is how often the server is killed while people write.
+	// crashes is how many times the server is killed while users send messages.
 	crashes = 3
 	// perCrash is how many messages are acknowledged between two crashes.
 	perCrash = 150
 )
 
-// Messages that were acknowledged before kill -9 exist afterwards, once and in order.
-// The clients send all others again with the same request ids.
+// Messages acknowledged before kill -9 survive, exactly once and in order. Clients resend unacknowledged messages with
+// the same request IDs.
 func TestCrash_KeepsAcknowledgedMessages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -61,7 +61,6 @@ func TestCrash_KeepsAcknowledgedMessages(t *testing.T) {
 	}
 }
 
-// A request id is remembered after a crash.
 func TestCrash_RetryGetsOriginalReply(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

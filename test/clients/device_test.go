@@ -17,7 +17,7 @@ import (
 type dialect struct {
 	name   string
 	binary bool  // protobuf protocol
-	inside codec // of the data in RPCs and publications
+	inside codec // encoding of the data in RPCs and publications
 }
 
 var (
@@ -37,12 +37,12 @@ type device struct {
 	dialect dialect
 	client  *centrifuge.Client
 
-	condition // guards what is below
+	condition // guards the fields below
 	channels  map[string]*channel
 	connects  int          // number of successful connects
-	data      string       // of the last connect reply
-	ends      []disconnect // of all connections, in order
-	lost      error        // why the client has stopped for good
+	data      string       // data of the last connect reply
+	ends      []disconnect // why each connection ended, in order
+	lost      error        // why the client stopped reconnecting
 	errors    []error
 	signals   [][]byte // as received
 	failure   []string // violations by the server
@@ -54,9 +54,9 @@ type disconnect struct {
 	reason string
 }
 
-// A channel is what a device knows about one log.
+// A channel holds a device's state for one event log.
 type channel struct {
-	last      uint64 // offset of the last publication or, before it, of the subscription
+	last      uint64 // offset of the last publication, or of the subscription if there is none
 	epoch     string
 	open      bool
 	events    []event
@@ -78,7 +78,7 @@ const maxComplaints = 5
 // clientOption changes a client's configuration.
 type clientOption func(*centrifuge.Config)
 
-// over connects a device with the given URL, usually that of a link.
+// over connects a device to the given URL, usually a proxy's.
 func (p *person) over(t testing.TB, url, name string, d dialect, settings ...clientOption) *device {
 	t.Helper()
 	dev := &device{t: t, owner: p, name: name, dialect: d, channels: map[string]*channel{}}
@@ -114,7 +114,7 @@ func (p *person) device(t testing.TB, name string, d dialect, settings ...client
 	return dev
 }
 
-// by connects a device through a link and waits until it is connected.
+// by connects a device through a proxy and waits until it is connected.
 func (p *person) by(t testing.TB, l *proxy, name string, d dialect, settings ...clientOption) *device {
 	t.Helper()
 	dev := p.over(t, l.webSocket(), name, d, settings...)
@@ -243,7 +243,7 @@ func (d *device) onPublication(p centrifuge.ServerPublicationEvent) {
 	c.raw = p.Data
 }
 
-// until waits until is returns true. want describes it.
+// until waits for a condition, or fails the test. want describes the condition in the failure message.
 func (d *device) until(want string, is func() bool) {
 	d.t.Helper()
 	var wrong bool
@@ -292,7 +292,7 @@ func (d *device) endsWith(code uint32) {
 	})
 }
 
-// gaveUp waits until the client has stopped for good, and returns why.
+// gaveUp waits until the client has stopped reconnecting, and returns the last disconnect.
 func (d *device) gaveUp() disconnect {
 	d.t.Helper()
 	d.until("gave up", func() bool { return d.lost != nil })
@@ -330,7 +330,7 @@ func (d *device) hears(log, what string, is func(event) bool) (found event) {
 	return found
 }
 
-// log returns the events that were received of a log so far.
+// log returns the events received from a log so far.
 func (d *device) log(name string) (events []event) {
 	d.read(func() {
 		if c := d.channels[name]; c != nil {
@@ -340,13 +340,13 @@ func (d *device) log(name string) (events []event) {
 	return events
 }
 
-// raw returns the last event that was received of a log, as bytes.
+// raw returns the bytes of the last event received from a log.
 func (d *device) raw(name string) (b []byte) {
 	d.read(func() { b = d.channels[name].raw })
 	return b
 }
 
-// messagesOf returns the messages that were received of a conversation so far.
+// messagesOf returns the messages received in a conversation so far.
 func (d *device) messagesOf(conversation uint64) []event {
 	var sent []event
 	for _, e := range d.log(logOf(conversation)) {
@@ -367,7 +367,7 @@ func (d *device) positions(log string) (all []streamPosition) {
 	return all
 }
 
-// alwaysRecovered fails the test if a log was ever not recovered.
+// alwaysRecovered fails the test unless the log was recovered after every reconnect.
 func (d *device) alwaysRecovered(log string) {
 	d.t.Helper()
 	for i, s := range d.positions(log) {
@@ -377,7 +377,7 @@ func (d *device) alwaysRecovered(log string) {
 	}
 }
 
-// standing returns stands after the server has reported the given number of positions.
+// standing waits until the server has reported the given number of positions for a log, and returns them.
 func (d *device) standing(log string, times int) []streamPosition {
 	d.t.Helper()
 	d.until(fmt.Sprintf("%s stands for the %dth time", log, times), func() bool {
@@ -407,7 +407,7 @@ func (d *device) call(ctx context.Context, method string, req object) (object, e
 	return d.callBytes(ctx, method, data)
 }
 
-// callBytes is call with arbitrary data.
+// callBytes is like call, but sends raw bytes.
 func (d *device) callBytes(ctx context.Context, method string, data []byte) (object, error) {
 	reply, err := d.rpc(ctx, method, data)
 	var refused *centrifuge.Error
@@ -452,7 +452,7 @@ func (d *device) rpc(ctx context.Context, method string, data []byte) (centrifug
 	}
 }
 
-// ask is call for calls that must succeed.
+// ask is like call, but fails the test on an error.
 func (d *device) ask(method string, req object) object {
 	d.t.Helper()
 	reply, err := d.call(timeoutContext(d.t), method, req)
@@ -488,8 +488,7 @@ func (d *device) sendWithRetry(ctx context.Context, method string, req object) (
 // noticing is how long the client may need to notice that a connection has ended.
 const noticing = 50 * time.Millisecond
 
-// awaitEnd waits until the connection on which err occurred has ended, but not long: if
-// only a write has failed, the connection may continue.
+// awaitEnd waits briefly for the given connection to end. If only a write failed, the connection may stay open.
 func (d *device) awaitEnd(connects int) {
 	over := make(chan struct{})
 	go func() {

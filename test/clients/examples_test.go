@@ -19,7 +19,7 @@ func TestExamples_RunAsPrinted(t *testing.T) {
 	var clients []*commandOutput
 	for _, command := range examples(t) {
 		if strings.HasPrefix(command, "node ") {
-			// A new user would continue when the client says that it is connected.
+			// Wait until the client has connected, as a reader of the examples would.
 			c := runShell(t, command)
 			c.awaitText("connected")
 			clients = append(clients, c)
@@ -52,8 +52,7 @@ func examples(t *testing.T) []string {
 	return commandsOf(page)
 }
 
-// commandsOf returns the commands of a page: lines that begin with curl, and what is
-// passed to node from `node …<<'EOF'` to EOF.
+// commandsOf returns the commands on a page: curl lines, and node scripts from `node …<<'EOF'` to EOF.
 func commandsOf(page []byte) (commands []string) {
 	var block []string
 	for line := range strings.Lines(string(page)) {
@@ -92,7 +91,7 @@ func runShell(t testing.TB, command string) *commandOutput {
 	p := &commandOutput{t: t}
 	cmd := shell(command)
 	cmd.Stdout, cmd.Stderr = p, p
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // The command ends with all processes that it has started.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Lets the cleanup kill child processes too.
 	must(t, cmd.Start())
 	t.Cleanup(func() {
 		must(t, syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL))

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// A day on IRC, in all the shapes that lines have; some bytes are not UTF-8.
+// chatLog is an IRC log with every kind of line, and some invalid UTF-8.
 const chatLog = `[09:00] <guzu> good morning
 === sangria [n=jaime@host]  has joined #ubuntu
 [09:01] <sangria> guzu: hello
@@ -26,8 +26,7 @@ const chatLog = `[09:00] <guzu> good morning
 [09:04] <guzu> no
 `
 
-// People join, leave, return and write over their own sockets. The history must then
-// equal the file.
+// Each IRC user joins, leaves and sends messages over a separate connection. The resulting history must match the log.
 func TestFeed_HistoryMatchesLog(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -47,7 +46,6 @@ func TestFeed_HistoryMatchesLog(t *testing.T) {
 	}
 }
 
-// Without a server, the command ends with an error that says so.
 func TestFeed_FailsWithoutServer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

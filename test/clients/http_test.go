@@ -40,7 +40,7 @@ func (s *server) post(token, method string, req object, c codec) (object, error)
 	return s.postBytes(token, method, body, c, nil)
 }
 
-// postBytes is post with an arbitrary body and additional headers.
+// postBytes is like post, but takes a raw body and extra headers.
 func (s *server) postBytes(token, method string, body []byte, c codec, header http.Header) (object, error) {
 	r, err := http.NewRequest(http.MethodPost, s.url("/v1/"+method), bytes.NewReader(body))
 	if err != nil {
@@ -71,7 +71,7 @@ func (s *server) postBytes(token, method string, body []byte, c codec, header ht
 	}
 }
 
-// parseProblem parses application/problem+json, which must be complete.
+// parseProblem parses an application/problem+json body and checks that it is complete.
 func parseProblem(status int, body []byte) error {
 	var p struct {
 		refusal

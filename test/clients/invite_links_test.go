@@ -8,13 +8,14 @@ import (
 	"testing"
 )
 
-// A Step that asks another entity runs again, so no join can count on a seat that it has seen before its question.
+// A step that asks another entity runs again after the answer. So a join must recheck the link's remaining uses, which
+// another join may have taken in the meantime.
 func TestInviteLink_ConcurrentJoinsRespectLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	t.Parallel()
-	s := start(t) // They take all its connections.
+	s := start(t) // The guests would use all connections of the shared server.
 	names := []string{"owner"}
 	for i := range 1000 {
 		names = append(names, fmt.Sprint("guest", i))

@@ -13,8 +13,7 @@ import (
 const reportKeys = "sent acked delivered lost duplicated reordered rate ack_p50_ms ack_p99_ms e2e_p50_ms e2e_p99_ms " +
 	"server_cpu_us_per_message server_cpu_us_per_delivery server_rss_bytes bytes_per_connection fsyncs parameters versions"
 
-// Each load starts its own server, measures it, reads the history back and deletes all
-// of its files.
+// With --spawn, each load test starts a server, measures it, reads the history back and deletes its files.
 func TestLoad_MeasuresSpawnedServer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -23,7 +22,7 @@ func TestLoad_MeasuresSpawnedServer(t *testing.T) {
 	talking := strings.Fields("rate ack_p99_ms e2e_p99_ms server_cpu_us_per_message server_rss_bytes fsyncs")
 	for _, c := range []struct {
 		args string
-		has  []string // of what may be null
+		has  []string // optional report keys that must be set
 	}{
 		{"direct --users 20 --duration 1s --warmup 0s --echo", talking},
 		{"direct --users 20 --duration 1s --warmup 0s --raw", talking},
@@ -65,7 +64,7 @@ func TestLoad_MeasuresSpawnedServer(t *testing.T) {
 	}
 }
 
-// For a server that is already running, a load takes its tokens from the data folder.
+// Against a running server, `kith load` uses the data directory to issue tokens.
 func TestLoad_MeasuresRunningServer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -82,7 +81,6 @@ func TestLoad_MeasuresRunningServer(t *testing.T) {
 	}
 }
 
-// An impossible load ends with an error that says why.
 func TestLoad_ExplainsInvalidPlan(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

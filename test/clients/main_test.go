@@ -82,7 +82,7 @@ func timeoutContext(t testing.TB) context.Context {
 
 // condition guards state that tests wait for. The zero value is ready to use.
 type condition struct {
-	mu  sync.Mutex // guards what is below, and the state
+	mu  sync.Mutex // guards now and the awaited state
 	now chan struct{}
 }
 
@@ -97,7 +97,7 @@ func (c *condition) change(alter func()) {
 	}
 }
 
-// await waits until is returns true. It returns false after waitTimeout.
+// await waits for a predicate to become true. It returns false after waitTimeout.
 func (c *condition) await(is func() bool) bool {
 	deadline := time.NewTimer(waitTimeout)
 	defer deadline.Stop()

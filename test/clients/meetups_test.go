@@ -22,7 +22,7 @@ type testMeetup struct {
 
 const (
 	outingTitle = `Paddle; tea, and 茶 \ "more"`
-	// outingWords would end the event if they were not escaped, and are folded within a character.
+	// outingWords tests iCalendar escaping with END:VEVENT, and line folding with multibyte characters.
 	outingWords = "Bring a mug.\nEND:VEVENT\nПриходите пораньше, у нас будет чай, пироги и разговоры о приливах 🛶"
 )
 
@@ -51,7 +51,7 @@ func (m testMeetup) with(req object) object {
 	return req
 }
 
-// together does something for all people, over as many connections as one address may have.
+// together calls do for all users concurrently, within the connection limit of one IP address.
 func together(people []*person, do func(*person)) {
 	var all sync.WaitGroup
 	turns := make(chan struct{}, 50)
@@ -225,7 +225,7 @@ longdatetimeformat = %%Y-%%m-%%d %%H:%%M
 	}
 	run("import", "--batch", filepath.Join(dir, "kith.ics"))
 	listed := run("list", "--day-format", "", "--format", "{start}|{title}|{location}|{status}|{description}", from.Format(time.DateOnly), "100d")
-	return strings.ReplaceAll(listed, " |", "|") // It puts a space after the status.
+	return strings.ReplaceAll(listed, " |", "|") // khal prints a space after the status.
 }
 
 func output(t *testing.T, cmd *exec.Cmd) string {
@@ -248,7 +248,7 @@ func TestCalendar_IsSecretAndRateLimited(t *testing.T) {
 	ann := s.people("plain", "ann")[0]
 	o := newTestMeetup(t, ann, object{})
 	open := func() string {
-		until(t, func() error { // She hears a moment later that she is in the tribe.
+		until(t, func() error { // The membership reaches the user asynchronously.
 			_, err := ann.try(t, "Calendars.Open", object{"tribe_id": o.tribe})
 			return err
 		})
@@ -282,5 +282,5 @@ func TestCalendar_IsSecretAndRateLimited(t *testing.T) {
 	if statuses[0] != http.StatusNotModified || slices.Index(statuses, http.StatusTooManyRequests) < 19 {
 		t.Errorf("a program that asks all the time gets %v, want 304 and then 429", statuses)
 	}
-	ann.post(t, "Meetups.Mine", object{}) // Its owner notices nothing.
+	ann.post(t, "Meetups.Mine", object{}) // The calendar's rate limit does not affect its owner.
 }

@@ -13,9 +13,8 @@ import (
 	"testing"
 )
 
-// minNodeMajor and minNodeMinor are the oldest version of Node.js with which the npm
-// clients are tested: that of Debian 12. The test runner of versions before 18.19
-// cannot limit how many files run at the same time.
+// minNodeMajor and minNodeMinor are the oldest supported version of Node.js, which Debian 12 ships. Before 18.19, the
+// test runner cannot limit how many files run concurrently.
 const minNodeMajor, minNodeMinor = 18, 19
 
 // mainCases is the file of JavaScript cases that also runs under -short.
@@ -58,8 +57,8 @@ func requirePackages(t testing.TB) {
 	}
 }
 
-// The tests of the npm client are in JavaScript, in folder npm. They get servers,
-// tokens and broken connections from an address that is passed to them.
+// The npm client's tests are JavaScript files in the npm directory. They call the controller over HTTP to start
+// servers, get tokens and break connections.
 func TestNPM(t *testing.T) {
 	t.Parallel()
 	requireNode(t)
@@ -77,8 +76,8 @@ func TestNPM(t *testing.T) {
 	})
 }
 
-// The same client uses both versions of TLS, over the port that also serves HTTP, while
-// the certificate is replaced repeatedly.
+// The npm client must work over TLS 1.2 and 1.3, on the port that also serves HTTP, while the certificate is replaced
+// repeatedly.
 func TestNPM_OverTLS(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -34,13 +34,13 @@ func (s *server) people(tenant string, names ...string) []*person {
 // own returns the channel of the person's own log.
 func (p *person) own() string { return "u:" + p.id }
 
-// token returns a token for one of their devices.
+// token returns a token for one of the user's devices.
 func (p *person) token(t testing.TB, device string) string {
 	t.Helper()
 	return p.server.tokenFor(t, p.tenant, p.id, device, time.Hour)
 }
 
-// post calls a method over HTTP as a device with this name.
+// post calls a method over HTTP, and fails the test on an error.
 func (p *person) post(t testing.TB, method string, req object) object {
 	t.Helper()
 	reply, err := p.try(t, method, req)
@@ -50,13 +50,13 @@ func (p *person) post(t testing.TB, method string, req object) object {
 	return reply
 }
 
-// try is post for calls that may be refused.
+// try is like post, but returns the error.
 func (p *person) try(t testing.TB, method string, req object) (object, error) {
 	t.Helper()
 	return p.server.post(p.token(t, "curl"), method, req, asJSON)
 }
 
-// refused is post for calls that must be refused with the code.
+// refused calls a method over HTTP, and checks that it fails with the given code.
 func (p *person) refused(t testing.TB, code, method string, req object) {
 	t.Helper()
 	reply, err := p.try(t, method, req)
@@ -74,7 +74,8 @@ func (p *person) direct(t testing.TB, with *person) uint64 {
 	return p.post(t, "Directs.Open", object{"user_id": with.id}).number(t, "conversation_id")
 }
 
-// awaitDialog waits until a conversation is in the person's list. Until then they do not know its other member, who can only invite them.
+// awaitDialog waits until a conversation is in the user's chat list. Before that, its other member counts as a
+// stranger, and can invite the user to a group but not add them.
 func (p *person) awaitDialog(t *testing.T, conversation uint64) {
 	t.Helper()
 	until(t, func() error {
@@ -108,8 +109,7 @@ func (p *person) say(t testing.TB, conversation uint64, words string) uint64 {
 	return p.post(t, "Messages.Send", object{"conversation_id": conversation, "content": text(words)}).number(t, "seq")
 }
 
-// history reads everything that the person may read of a conversation, page by page,
-// oldest first, like a new device.
+// history pages through all events of a conversation that the user can read, oldest first.
 func (p *person) history(t testing.TB, conversation uint64) []event {
 	t.Helper()
 	var all []event
@@ -128,7 +128,7 @@ func (p *person) history(t testing.TB, conversation uint64) []event {
 	}
 }
 
-// messages returns the history without its holes.
+// messages returns the MessageSent events in the history.
 func (p *person) messages(t testing.TB, conversation uint64) []event {
 	t.Helper()
 	var sent []event

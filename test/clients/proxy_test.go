@@ -13,7 +13,7 @@ type proxy struct {
 	server   *server
 	listener net.Listener
 
-	condition // guards what is below
+	condition // guards the fields below
 	pairs     map[*proxyConn]bool
 	paused    [2]bool      // by direction: bytes are held back
 	refusing  bool         // new connections are closed at once
@@ -22,7 +22,6 @@ type proxy struct {
 	over      bool
 }
 
-// A direction is the direction in which bytes flow.
 type direction int
 
 const (
@@ -34,23 +33,23 @@ const (
 type closeMode string
 
 const (
-	rst closeMode = "rst" // with a reset: what is in flight is lost
-	fin closeMode = "fin" // with an end in good order, in the middle of whatever there was
+	rst closeMode = "rst" // TCP reset, which drops data in flight
+	fin closeMode = "fin" // orderly TCP close, possibly in the middle of a frame
 )
 
-// A fault ends one connection after a number of bytes in one direction, usually in the
-// middle of a frame. The zero value never does.
+// A fault ends one connection after a number of bytes in one direction, usually in the middle of a frame. The zero
+// value means no fault.
 type fault struct {
 	in    direction
 	after int64 // 0 means never
 	how   closeMode
 }
 
-// thinBuffer is the receive buffer of a thin link on the server's side, in bytes. It is
-// small, so that the server's socket is soon full when the link is paused.
+// thinBuffer is the size in bytes of the upstream receive buffer when proxy.thin is set. It is small so that the
+// server's socket fills quickly while the proxy is paused.
 const thinBuffer = 16 << 10
 
-// proxyTo opens a link to a server.
+// proxyTo starts a proxy to a server.
 func proxyTo(t testing.TB, s *server) *proxy {
 	t.Helper()
 	l, err := openProxy(s)
@@ -69,10 +68,10 @@ func openProxy(s *server) (*proxy, error) {
 	return l, nil
 }
 
-// webSocket returns the server's address through the link.
+// webSocket returns the WebSocket URL that reaches the server through the proxy.
 func (px *proxy) webSocket() string { return px.server.webSocket(px.listener.Addr().String()) }
 
-// close closes the link and all of its connections.
+// close closes the proxy and all of its connections.
 func (px *proxy) close() error {
 	px.change(func() { px.over = true })
 	err := px.listener.Close()
@@ -116,7 +115,7 @@ func (px *proxy) accept() {
 	for {
 		client, err := px.listener.Accept()
 		if err != nil {
-			return // The link was closed.
+			return // The proxy was closed.
 		}
 		var refused bool
 		px.read(func() { refused = px.refusing || px.over })
@@ -132,7 +131,7 @@ func (px *proxy) connect(client net.Conn) {
 	address, _, _ := px.server.address()
 	upstream, err := net.Dial("tcp", address)
 	if err != nil {
-		hangUp(client, rst) // The server is down. A client would see the same without the link.
+		hangUp(client, rst) // The server is down. A direct connection would be reset too.
 		return
 	}
 	p := &proxyConn{proxy: px, client: client, upstream: upstream}

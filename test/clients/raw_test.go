@@ -171,8 +171,7 @@ func TestProtocol_HandlesFragmentsAndPings(t *testing.T) {
 	}
 }
 
-// A page of another site must not be able to connect with what a browser sends by
-// itself.
+// The server rejects a WebSocket handshake whose Origin header names another site.
 func TestProtocol_RejectsForeignOrigins(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

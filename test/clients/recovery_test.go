@@ -21,7 +21,7 @@ const (
 	leastBytes, mostBytes = 3 << 10, 32 << 10
 )
 
-// breaking returns faults in both directions, in all manners and at random positions.
+// breaking returns a generator of faults with a random direction, close mode and byte offset.
 func breaking(seed uint64) func() fault {
 	var mu sync.Mutex
 	dice := rand.New(rand.NewPCG(seed, 0))
@@ -40,7 +40,7 @@ func breaking(seed uint64) func() fault {
 	}
 }
 
-// acks are the acknowledgements of messages: seqs by text.
+// acks maps the text of each acknowledged message to its seq.
 type acks struct {
 	condition
 	seq map[string]uint64
@@ -132,8 +132,7 @@ func TestRecovery_SurvivesManyDisconnects(t *testing.T) {
 		d.awaitSeq(logOf(id), sent.seq["first"])
 	}
 	away := len(devices) - 1
-	// The connection is not refused but swallowed: after refused attempts the client
-	// would wait longer and longer, and connect too late.
+	// Stall connections instead of refusing them. After refusals, the client would back off and reconnect too late.
 	links[away].swallow(true)
 	links[away].cut(rst)
 	for i, l := range links[:away] {
@@ -141,7 +140,7 @@ func TestRecovery_SurvivesManyDisconnects(t *testing.T) {
 		l.cut(fin)
 	}
 
-	ctx, cancel := context.WithTimeout(t.Context(), 3*waitTimeout) // Each break costs its device a third of a second.
+	ctx, cancel := context.WithTimeout(t.Context(), 3*waitTimeout) // Each reconnect takes a third of a second.
 	defer cancel()
 	var senders sync.WaitGroup
 	for _, d := range []*device{devices[0], devices[2], devices[4]} {
@@ -173,8 +172,7 @@ func TestRecovery_SurvivesManyDisconnects(t *testing.T) {
 	t.Logf("%d messages, %d cuts", len(history), cuts)
 }
 
-// restart stops a server, calls between, and starts the server again. The links refuse
-// connections in the meantime.
+// restart stops a server, calls between, and starts the server again. The proxies refuse connections in the meantime.
 func restart(t testing.TB, s *server, between func(), links ...*proxy) {
 	t.Helper()
 	for _, l := range links {
@@ -185,7 +183,7 @@ func restart(t testing.TB, s *server, between func(), links ...*proxy) {
 	must(t, s.run())
 }
 
-// parts returns the content of a data folder except the keys: the store.
+// parts lists the store's entries in a data directory, which are all entries except the keys.
 func parts(t testing.TB, data string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(data)
@@ -343,8 +341,8 @@ func TestRecovery_HundredConversationsAtOnce(t *testing.T) {
 	}
 }
 
-// A device connects, and nobody writes in any of its conversations. It knows only the
-// positions that the server has sent by itself.
+// A device that has received no messages knows only the positions that the server sent on connect. These positions must
+// be enough to recover later messages.
 func TestRecovery_QuietConversationsMissNothing(t *testing.T) {
 	t.Parallel()
 	const conversations, talking = 40, 4
@@ -394,7 +392,7 @@ func TestRecovery_QuietConversationsMissNothing(t *testing.T) {
 				t.Errorf("round %d: %s has %q of what began while it was away, want %q", round, phone, got, "new")
 			}
 			phone.read(func() {
-				if phone.data != "" { // Then it would have to ask the server for changes.
+				if phone.data != "" { // Connect data would tell the device to sync.
 					t.Errorf("round %d: %s, which has all, was told %s", round, phone, phone.data)
 				}
 			})
@@ -402,8 +400,8 @@ func TestRecovery_QuietConversationsMissNothing(t *testing.T) {
 	}
 }
 
-// When a client connects, it names every channel that it knows. The server subscribes
-// it to only a few of them; the others return with their next event.
+// A connecting client names every channel that it knows, but the server keeps only a few subscribed. Each other channel
+// is resubscribed on its next event.
 func TestRecovery_OnlyBusiestStaySubscribed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -420,7 +418,7 @@ func TestRecovery_OnlyBusiestStaySubscribed(t *testing.T) {
 		ann.say(t, ids[i], "hello")
 		his.hears(logOf(ids[i]), "hello", func(e event) bool { return e.text() == "hello" })
 	}
-	for i, id := range ids { // The session may have four.
+	for i, id := range ids { // A session is limited to four conversations.
 		if i < 1 {
 			his.closed(logOf(id))
 		}

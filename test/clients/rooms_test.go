@@ -14,7 +14,7 @@ import (
 // roomSubscription is a device's subscription to a room.
 type roomSubscription struct {
 	*device
-	heard   []string // what was said
+	heard   []string // room messages received
 	in, out bool
 }
 
@@ -41,8 +41,8 @@ func (s *roomSubscription) awaitMessage(words string) {
 	s.until(words, func() bool { return strings.Contains(strings.Join(s.heard, ""), words) })
 }
 
-// The tenant has a webhook that is down, so whatever is meant for it stays in the store. A backup and an export have
-// nothing but rows of the store.
+// The tenant's webhook is down, so any events queued for it stay in the store. Checking the store also covers backups
+// and exports, which contain only its rows.
 func TestRooms_MessagesNeverReachDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

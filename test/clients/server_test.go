@@ -29,7 +29,7 @@ import (
 const (
 	plain  = "plain"  // no rate limits: for most tests
 	other  = "other"  // the same policy, for tests of isolation
-	brief  = "brief"  // tokens end when they say so, pings come every two seconds, messages may go after one
+	brief  = "brief"  // 2 s token leeway, 2 s ping interval, auto-delete in steps of 1 s
 	narrow = "narrow" // few channels, sessions and requests, and a short queue
 	packed = "packed" // conversations are large above five members, and small again below four
 )
@@ -82,15 +82,15 @@ type readyLine struct {
 	Internal  string `json:"internal"`
 }
 
-// A server is a data folder with addresses and the current process.
+// A server is a kith process, with a directory and addresses that survive restarts.
 type server struct {
-	dir     string // contains the configuration, and the data in folder data
+	dir     string // contains the configuration file and the data directory
 	listen  [3]string
-	origins []string // of the pages that may connect
+	origins []string // allowed web origins
 	more    string   // additional configuration
 	log     logFile
 
-	mu    sync.Mutex // guards what is below
+	mu    sync.Mutex // guards the fields below
 	ready readyLine
 	cmd   *exec.Cmd
 	over  chan struct{} // closed when cmd has ended
@@ -103,7 +103,7 @@ var hosts atomic.Uint32
 
 func loopback() string {
 	if runtime.GOOS != "linux" {
-		return "127.0.0.1" // The others have no more.
+		return "127.0.0.1" // Other systems have only one loopback address.
 	}
 	pid := os.Getpid()
 	n := hosts.Add(1)
@@ -283,8 +283,7 @@ func (s *server) keepAddresses() error {
 	return nil
 }
 
-// stop stops the process like an operator, and returns an error if it did not end
-// correctly.
+// stop sends SIGTERM, and returns an error unless the process exits cleanly.
 func (s *server) stop() error {
 	if err := s.end(syscall.SIGTERM); err != nil {
 		return err
@@ -300,11 +299,10 @@ func (s *server) stop() error {
 	return nil
 }
 
-// kill ends the process like a crash.
+// kill simulates a crash with SIGKILL.
 func (s *server) kill() error { return s.end(syscall.SIGKILL) }
 
-// end sends a signal and waits for the end. It does nothing if the process has already
-// ended.
+// end sends a signal and waits for the process to exit. It does nothing if the process has already exited.
 func (s *server) end(signal syscall.Signal) error {
 	s.mu.Lock()
 	cmd := s.cmd

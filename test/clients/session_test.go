@@ -79,7 +79,7 @@ func TestToken_FromCLIIsAccepted(t *testing.T) {
 	}
 }
 
-// Tokens of two seconds are refreshed, and the connection outlives many of them.
+// The client keeps refreshing two-second tokens without losing its connection.
 func TestToken_RefreshKeepsConnection(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -95,7 +95,7 @@ func TestToken_RefreshKeepsConnection(t *testing.T) {
 				tokens.add()
 				return s.tokenFor(t, brief, ann.id, "phone", 2*time.Second), nil
 			}))
-			tokens.reach(t, 4) // The fourth is requested after the third was used.
+			tokens.reach(t, 4) // The fourth request shows that the third token was used.
 			phone.ask("Devices.List", object{})
 			if n := phone.times(); n != 1 {
 				t.Errorf("connected %d times, want 1", n)
@@ -104,8 +104,8 @@ func TestToken_RefreshKeepsConnection(t *testing.T) {
 	}
 }
 
-// The issuer of tokens fails once. The connection ends with 3005, the client requests
-// another token and continues where it was.
+// One token refresh fails, so the server closes the connection with code 3005. The client gets a new token, reconnects
+// and resumes from its position.
 func TestToken_ExpiredSessionReconnects(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -258,7 +258,7 @@ func TestSession_RateLimitRefusesThenDisconnects(t *testing.T) {
 	if done < 50 || refused == 0 {
 		t.Errorf("%d calls were done and %d refused, want 50 and a few, and the rest", done, refused)
 	}
-	// HTTP must share the same budget.
+	// HTTP calls count toward the same rate limit.
 	refused = 0
 	for range 5 {
 		if _, err := ann.try(t, "Dialogs.List", object{}); isRefusal(err, "exhausted") {

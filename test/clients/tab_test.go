@@ -11,10 +11,10 @@ import (
 // A tab is a page in a browser with its own storage and connections.
 type tab struct {
 	browser  *browser
-	contents string // id of its storage and connections
+	contents string // browser context ID
 	session  string
 
-	condition // guards what is below
+	condition // guards the fields below
 	loaded    bool
 	lost      error    // why the page has ended
 	console   []string // errors and warnings of the page
@@ -59,7 +59,7 @@ func (p *tab) close(ctx context.Context) error {
 	return p.browser.call(ctx, "", "Target.disposeBrowserContext", object{"browserContextId": p.contents}, nil)
 }
 
-// maxConsole is how many console lines are kept: the last ones.
+// maxConsole is the number of recent console lines that a tab keeps.
 const maxConsole = 100
 
 // hear handles an event of the page.
@@ -111,12 +111,12 @@ func (p *tab) note(line string) {
 	}
 }
 
-// An exception is an exception in a script.
+// An exception is a value thrown by a script in the page.
 type exception struct {
 	Text   string `json:"text"`
 	Thrown struct {
 		Value       any    `json:"value"`
-		Description string `json:"description"` // of an Error: its stack
+		Description string `json:"description"` // stack trace, if the value is an Error
 	} `json:"exception"`
 }
 

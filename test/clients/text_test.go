@@ -46,7 +46,7 @@ func contents() map[string]object {
 	}
 }
 
-// normal returns an object as it would be received.
+// normal returns an object after a round trip through JSON.
 func normal(t testing.TB, o object) object {
 	t.Helper()
 	b, err := json.Marshal(o)
@@ -150,8 +150,8 @@ func TestContent_UnknownTypeIsRelayed(t *testing.T) {
 	reads.awaitSeq(logOf(id), ann.say(t, id, "next"))
 }
 
-// Many messages of nearly the largest size are sent at the same time. Nobody misses
-// one, and pages do not exceed their limits.
+// Several senders concurrently send messages of nearly the maximum size. Every device must receive all of them, and
+// history pages must stay within their limits.
 func TestContent_BurstOfLargeMessagesArrives(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

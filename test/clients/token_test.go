@@ -15,7 +15,6 @@ import (
 	"kith/internal/datadir/datadirtest"
 )
 
-// claims are the claims of a token.
 type claims map[string]any
 
 // tokenFor issues the same token as `kith token` without starting a process, because
@@ -60,7 +59,7 @@ func segment(t testing.TB, c claims) string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// kithToken issues a token with the command.
+// kithToken issues a token by running `kith token`.
 func (s *server) kithToken(t testing.TB, args ...string) string {
 	t.Helper()
 	config := filepath.Join(s.dir, "kith.toml")

@@ -21,8 +21,7 @@ type transport struct {
 	call func(t *testing.T, who *person, method string, req object) (object, error)
 }
 
-// transports returns all of them. A person has one device per transport, so that only the transports
-// differ.
+// transports returns every transport. Each user has one device per transport, so that only the transport differs.
 func transports() []transport {
 	all := []transport{
 		{"http json", overHTTP(asJSON)},
@@ -46,10 +45,8 @@ func overHTTP(c codec) func(*testing.T, *person, string, object) (object, error)
 	}
 }
 
-// outcome returns the result of a call as text, without values that differ between
-// runs, so that the results of different transports can be compared. For an error it
-// contains the code and the sentence, after checking that the numeric code is the right
-// one for the transport.
+// outcome formats the result of a call for comparison across transports, omitting values that vary between runs. For an
+// error, it checks the transport's numeric code and returns the error code, message and reason.
 func outcome(t *testing.T, w *fixture, reply object, err error) string {
 	t.Helper()
 	if err == nil {
@@ -71,7 +68,7 @@ func outcome(t *testing.T, w *fixture, reply object, err error) string {
 		t.Errorf("a refusal has the wrong numbers: %v", r)
 	}
 	if r.Code == "unsupported" {
-		return r.Code // The texts differ: one transport has no such method, the other no such path.
+		return r.Code // The messages differ: unknown method on WebSocket, unknown path on HTTP.
 	}
 	return r.Code + " " + w.anonymous(r.Detail) + " (" + r.Reason + ")"
 }
@@ -81,11 +78,11 @@ type fixture struct {
 	people map[string]*person
 	group  uint64
 	room   uint64
-	direct uint64            // in which the former member has sent the owner a request
-	seqs   map[string]uint64 // of messages, by text
+	direct uint64            // has the former member's message request to the owner
+	seqs   map[string]uint64 // message seqs, by text
 }
 
-// roles are the people of a world, in the order of the table below.
+// roles names the users of a fixture, in the order of the expected codes in trials.
 var roles = []string{"owner", "admin", "member", "former", "stranger"}
 
 func newFixture(t *testing.T, s *server) *fixture {
@@ -93,12 +90,12 @@ func newFixture(t *testing.T, s *server) *fixture {
 	w := &fixture{people: map[string]*person{}, seqs: map[string]uint64{}}
 	for i, p := range s.people(plain, roles...) {
 		w.people[roles[i]] = p
-		p.device(t, "desktop", speaksJSON) // Otherwise some transports would show them as online, and others as away.
+		p.device(t, "desktop", speaksJSON) // Keeps the user online, so presence is the same for every transport.
 	}
 	owner, former := w.people["owner"], w.people["former"]
 	w.group = owner.group(t, nil, w.people["admin"], w.people["member"], former)
 	owner.post(t, "Groups.SetRole", object{"conversation_id": w.group, "user_id": w.people["admin"].id, "role": "ADMIN"})
-	// The calls below that change a message need a separate one for each caller.
+	// Each caller needs separate messages to edit, revoke and delete.
 	for _, caller := range roles {
 		for _, what := range []string{"edit", "revoke", "delete"} {
 			w.seqs[what+" "+caller] = owner.say(t, w.group, what+" "+caller)
@@ -117,7 +114,7 @@ func newFixture(t *testing.T, s *server) *fixture {
 	return w
 }
 
-// anonymous replaces the values that differ between worlds.
+// anonymous replaces IDs and times, which differ between fixtures, with placeholders.
 func (f *fixture) anonymous(s string) string {
 	replace := []string{fmt.Sprint(f.group), "GROUP", fmt.Sprint(f.room), "ROOM", fmt.Sprint(f.direct), "DIRECT"}
 	for _, role := range slices.Sorted(maps.Keys(f.people)) {
@@ -162,7 +159,7 @@ var trials = []accessCase{
 	{"Encryption.Ack", of(nil), "invalid invalid invalid not_found not_found"},
 	{"Encryption.Verify", of(nil), "invalid invalid invalid invalid not_found"},
 	{"Files.Shared", of(nil), "ok ok ok ok not_found"},
-	{"Files.Openable", about("edit", nil), "invalid invalid invalid invalid not_found"}, // It is a text.
+	{"Files.Openable", about("edit", nil), "invalid invalid invalid invalid not_found"}, // The message has no file.
 	{"Files.Open", about("edit", nil), "invalid invalid invalid invalid not_found"},
 	{"Translations.Translate", about("edit", nil), "unsupported unsupported unsupported unsupported unsupported"}, // This server has no translator.
 	{"Translations.Transcribe", about("edit", nil), "unsupported unsupported unsupported unsupported unsupported"},
@@ -184,7 +181,7 @@ var trials = []accessCase{
 	}, "ok ok ok ok not_found"},
 	{"Polls.Voters", poll(nil), "ok ok ok not_found not_found"},
 	{"Polls.Close", poll(nil), "ok ok denied not_found not_found"},
-	{"Tribes.Get", of(nil), "invalid invalid invalid not_found not_found"}, // A group is no tribe.
+	{"Tribes.Get", of(nil), "invalid invalid invalid not_found not_found"}, // A group is not a tribe.
 	{"Tribes.Change", of(nil), "invalid invalid invalid not_found not_found"},
 	{"Tribes.Dissolve", of(nil), "invalid invalid invalid not_found not_found"},
 	{"Tribes.Restore", of(nil), "invalid invalid invalid not_found not_found"},
@@ -207,9 +204,10 @@ var trials = []accessCase{
 	{"Meetups.CheckIn", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Meetups.Download", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Posts.View", of(object{"seqs": []uint64{3}}), "ok ok ok ok ok"},
-	{"Discovery.Dismiss", of(nil), "denied denied denied denied denied"}, // Nobody has chosen recommendations.
+	{"Discovery.Dismiss", of(nil), "denied denied denied denied denied"}, // No user has enabled recommendations.
 	{"Posts.Audience", of(nil), "invalid invalid invalid not_found not_found"},
-	{"Albums.Create", of(object{"title": "Caves"}), "invalid invalid invalid not_found not_found"}, // Nor has it albums.
+	// A group has no albums.
+	{"Albums.Create", of(object{"title": "Caves"}), "invalid invalid invalid not_found not_found"},
 	{"Albums.List", of(nil), "ok ok ok ok ok"},
 	{"Albums.Change", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Albums.Get", about("edit", nil), "not_found not_found not_found not_found not_found"},
@@ -231,10 +229,11 @@ var trials = []accessCase{
 	{"Rooms.Change", inRoom(of(object{"seats": 1})), "invalid denied denied denied denied"},
 	{"Rooms.SetAttribute", inRoom(of(object{"key": "topic", "value": "tea"})), "ok denied denied denied denied"},
 	{"Rooms.Attributes", inRoom(of(nil)), "ok ok ok denied ok"},
-	{"Rooms.Send", inRoom(of(object{"content": text("hi")})), "denied denied denied denied denied"}, // Nobody is in it.
+	// The room is empty.
+	{"Rooms.Send", inRoom(of(object{"content": text("hi")})), "denied denied denied denied denied"},
 	{"Rooms.People", inRoom(of(nil)), "denied denied denied denied denied"},
 	{"Rooms.Dissolve", inRoom(of(nil)), "ok not_found not_found not_found not_found"},
-	{"Live.Start", of(object{"seconds": 60}), "denied denied denied not_found not_found"}, // Nobody has agreed.
+	{"Live.Start", of(object{"seconds": 60}), "denied denied denied not_found not_found"}, // No user has given consent.
 	{"Live.Move", of(object{"seq": 1, "point": object{"latitude": 1}}), "not_found not_found not_found not_found not_found"},
 	{"Live.List", of(nil), "ok ok ok not_found not_found"},
 	{"Live.Stop", of(object{"seq": 1}), "ok ok ok ok not_found"},
@@ -252,12 +251,13 @@ var trials = []accessCase{
 	{"Search.Within", of(object{"filter": object{"words": "kingfisher"}}), "ok ok ok ok not_found"},
 	{"Catchup.Missed", of(object{"from": 1}), "ok ok ok ok not_found"},
 	{"Reminders.Set", about("edit", object{"at": time.Now().Add(time.Hour).UnixMilli()}), "ok ok ok ok not_found"},
-	{"Reminders.Cancel", about("edit", nil), "ok ok ok ok ok"}, // It looks only at the caller's own rows.
+	{"Reminders.Cancel", about("edit", nil), "ok ok ok ok ok"}, // Reads only the caller's own rows.
 	{"Assistants.OpenAnswers", of(nil), "ok ok ok not_found not_found"},
-	{"Assistants.Text", about("edit", nil), "not_found not_found not_found not_found not_found"}, // It is no answer.
+	// Not an assistant's answer.
+	{"Assistants.Text", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Assistants.Receipt", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Assistants.Stop", of(object{"question": 3}), "ok ok ok not_found not_found"},
-	// There is none.
+	// This server has no assistant.
 	{
 		"Assistants.Grant",
 		of(object{"assistant": "assistant~ask", "scope": "CONVERSATION"}),
@@ -305,7 +305,8 @@ var trials = []accessCase{
 	{"Groups.WithdrawRequest", of(nil), "not_found not_found not_found not_found not_found"},
 	{"Groups.Requests", of(nil), "ok ok denied not_found not_found"},
 	{"Groups.Decide", toward("stranger", nil), "not_found not_found denied not_found not_found"},
-	{"Groups.CreateLink", of(object{"max_uses": 100_000}), "too_large too_large too_large not_found not_found"}, // Tokens differ at each transport.
+	// A created link's token would vary.
+	{"Groups.CreateLink", of(object{"max_uses": 100_000}), "too_large too_large too_large not_found not_found"},
 	{"Groups.Links", of(nil), "ok ok ok not_found not_found"},
 	{"Groups.RevokeLink", of(object{"link_id": 1}), "not_found not_found not_found not_found not_found"},
 	{"Groups.AdminLog", of(object{"kinds": []string{"RESTRICTED"}}), "ok ok denied not_found not_found"},
@@ -321,7 +322,7 @@ var trials = []accessCase{
 	{"Groups.Bans", of(nil), "ok ok denied not_found not_found"},
 	{"Groups.Unban", toward("stranger", nil), "ok ok denied not_found not_found"},
 	{"Groups.Leave", func(w *fixture, caller string) object {
-		if caller == "owner" { // They stay to dissolve the group.
+		if caller == "owner" { // The owner stays to dissolve the group later.
 			return object{"conversation_id": w.direct}
 		}
 		return object{"conversation_id": w.group}
@@ -381,7 +382,7 @@ func toward(whom string, more object) func(*fixture, string) object {
 	}
 }
 
-// The rules, the replies and the sentences are the same at every transport.
+// Access rules, replies and error messages are the same on every transport.
 func TestTransports_ShareRulesAndReplies(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -410,7 +411,7 @@ func TestTransports_ShareRulesAndReplies(t *testing.T) {
 	}
 }
 
-// compare compares the outcomes at a transport with those at the first one.
+// compare checks a transport's outcomes against the first transport's.
 func compare(t *testing.T, name string, outcomes []string, first *[]string) {
 	t.Helper()
 	if *first == nil {
@@ -423,7 +424,7 @@ func compare(t *testing.T, name string, outcomes []string, first *[]string) {
 	}
 }
 
-// Invalid requests are refused with the same sentences.
+// An invalid request gets the same error message on every transport.
 func TestTransports_RejectSameRequests(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -466,7 +467,7 @@ func TestTransports_RejectSameRequests(t *testing.T) {
 	}
 }
 
-// These bytes are not a request at all.
+// Every transport rejects a request that cannot be decoded.
 func TestTransports_RejectSameBytes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -523,7 +524,7 @@ func TestTransports_CoverEveryConversationMethod(t *testing.T) {
 		tried[trial.method] = true
 	}
 	for name, fields := range listed {
-		// Their own tests check access.
+		// These methods have their own access tests.
 		httpOnly := slices.Contains([]string{
 			"Mailbox.Send",
 			"Inline.Query",
@@ -565,7 +566,7 @@ func methodsOf(t *testing.T, page []byte) map[string][]string {
 	return methods
 }
 
-// A conversation that was written through all transports in turn reads the same at each.
+// After one message is sent over each transport, every transport must return the same history.
 func TestTransports_ReadSameConversation(t *testing.T) {
 	t.Parallel()
 	s := defaultServer.node(t)

@@ -24,12 +24,12 @@ const (
 type receiver struct {
 	address string
 
-	condition // guards what is below
+	condition // guards the fields below
 	got       []delivery
 	faults    []string
 }
 
-// A delivery is what the program prints for each verified request.
+// A delivery is the receiver's output for one verified webhook request.
 type delivery struct {
 	ID        string `json:"id"`
 	Type      string `json:"type"`

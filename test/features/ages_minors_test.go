@@ -62,7 +62,7 @@ func (s *server) ageBand(of entity.Caller) pb.AgeBand {
 	return do[*pb.GetAgeResponse](s, of, "Ages.Get", &pb.GetAgeRequest{}).Band
 }
 
-// contacts returns three people whom somebody has saved.
+// contacts creates three adults and saves them as the user's contacts.
 func (s *server) contacts(of entity.Caller) (all []entity.Caller) {
 	for i := range 3 {
 		c, _ := s.declareAge(fmt.Sprint("contact", i), adult)

@@ -47,7 +47,7 @@ var relationships = []relationship{
 	{"invitation", func(s *server, from, to entity.Caller) func() bool {
 		group := s.createClosedGroup(from, to.User)
 		if _, refused := s.Try(to, "Groups.Leave", &pb.LeaveRequest{ConversationId: group}); refused == nil {
-			s.invite(from, group, to.User) // Whoever has left is only invited.
+			s.invite(from, group, to.User) // A former member is invited instead of added.
 		}
 		return func() bool { return s.invitations(to) > 0 }
 	}},
@@ -105,13 +105,15 @@ func (s *server) chatWith(from, to entity.Caller, answers bool) (stands func() b
 type ageCorrection struct {
 	said, is, other int
 	subjectBegins   bool
-	ground          string // "strangers"; "open": the receiver allows what they can; "friends": the beginner has asked for that first
-	relationship    relationship
+	// "strangers", "open" (the recipient allows all it can) or "friends" (the initiator asked to be friends first)
+	ground       string
+	relationship relationship
 }
 
 func (c ageCorrection) isFalseAge() bool { return c.said < 18 && c.is >= 18 && c.other < 18 }
 
-// survives plays a case with two new people. The subject says an age, which is corrected if it is wrong.
+// survives runs the case with two new users, and reports whether their relationship exists at the end. The subject
+// declares the age said, which is later corrected if it is wrong.
 func (c ageCorrection) survives(s *server, name string, said int) bool {
 	date := func(years int) string { return s.Now().AddDate(-years, -6, 0).Format("2006-01-02") }
 	subject, _ := s.declareAge("subject"+name, date(said))
@@ -135,19 +137,22 @@ func (c ageCorrection) survives(s *server, name string, said int) bool {
 	return stands()
 }
 
-// mayStay lists what outlasts a correction, although the right age would have prevented it.
+// mayStay reports whether the relationship may survive the correction, although the true age would have prevented it.
 func (c ageCorrection) mayStay() bool {
-	chosen := c.ground == "friends" || c.relationship.name == "accepted friendship" // Then the friend may do what friends may.
+	// An accepted friend keeps a friend's permissions.
+	chosen := c.ground == "friends" || c.relationship.name == "accepted friendship"
 	if c.isFalseAge() && c.relationship.name == "group without another tie" {
-		return true // Staff decide, in the case that the correction opens.
+		return true // The correction opens a case, in which staff decide.
 	}
 	return c.relationship.name == "answered chat" || c.relationship.name == "answered group" || chosen && !c.isFalseAge()
 }
 
-// mayEnd lists what a correction ends, although the right age would have allowed it.
+// mayEnd reports whether the correction may end the relationship, although the true age would have allowed it.
 func (c ageCorrection) mayEnd() bool {
-	ofMinor := c.other < 18 && !c.subjectBegins && c.is < c.said                                // Nobody is asked for their age: the minor can ask again.
-	formerFriend := c.ground == "friends" && c.relationship.name == "group without another tie" // They are judged as the stranger they are now.
+	// The minor's age is not looked up, but they can ask again.
+	ofMinor := c.other < 18 && !c.subjectBegins && c.is < c.said
+	// A former friend counts as a stranger.
+	formerFriend := c.ground == "friends" && c.relationship.name == "group without another tie"
 	return c.isFalseAge() || ofMinor && (c.relationship.name == "friend request" || c.relationship.name == "friendship by rule" || formerFriend)
 }
 
@@ -164,7 +169,7 @@ func TestAges_CorrectionKeepsOnlyAllowedTies(t *testing.T) {
 				uncorrected := c
 				uncorrected.is = c.said
 				if corrected && !right && !c.mayStay() ||
-					!corrected && right && !c.mayEnd() && uncorrected.survives(s, fmt.Sprint("left", i), c.said) { // What never began is not made up for.
+					!corrected && right && !c.mayEnd() && uncorrected.survives(s, fmt.Sprint("left", i), c.said) { // A correction never creates a relationship.
 					t.Errorf("%d is corrected to %d, the other is %d, %s, the subject begins = %v: %s stands = %v, want %v",
 						c.said, c.is, c.other, c.ground, c.subjectBegins, tie.name, corrected, right)
 				}

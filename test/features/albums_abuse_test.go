@@ -15,7 +15,7 @@ func (g *albumFixture) reportItem(who entity.Caller, id uint64) []*pb.GetCaseRes
 	return g.cases(g.people[0], g.tribe)
 }
 
-// createFriendsAlbum makes another album, which is for the friends of its maker.
+// createFriendsAlbum creates another album, which only its creator's friends can see.
 func (g *albumFixture) createFriendsAlbum(friends ...entity.Caller) {
 	for _, friend := range friends {
 		g.makeFriends(g.people[1], friend)
@@ -30,7 +30,7 @@ func (g *albumFixture) makeFriends(a, b entity.Caller) {
 	do[*pb.SendFriendResponse](g.server, a, "Friends.SendRequest", &pb.SendFriendRequest{UserId: b.User})
 }
 
-// makeMinor makes all people adults but one.
+// makeMinor makes the given user a minor, and all other users adults.
 func (g *albumFixture) makeMinor(minor entity.Caller) {
 	pol, _ := policy.Profile("baba")
 	g.SetPolicy(pol)
@@ -40,7 +40,7 @@ func (g *albumFixture) makeMinor(minor entity.Caller) {
 	do[*pb.CorrectAgeResponse](g.server, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: minor.User, BirthDate: "2011-06-15"})
 }
 
-// canFetchTribeFile reports whether somebody can fetch a cover.
+// canFetchTribeFile reports whether a user can download a tribe's cover image.
 func (g *albumFixture) canFetchTribeFile(who entity.Caller, ref string) bool {
 	return (&albumFixture{tribeFixture: g.tribeFixture}).canFetch(who, ref)
 }
@@ -49,7 +49,7 @@ func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 4)
 	uploader, reporter := g.people[2], g.people[3]
-	g.createFriendsAlbum(uploader, reporter) // No moderator sees it.
+	g.createFriendsAlbum(uploader, reporter) // Moderators cannot see this album.
 	g.add(g.people[1], 1)
 	ref := g.add(uploader, 2)
 	all := g.reportItem(reporter, 2)
@@ -80,7 +80,7 @@ func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
 	if !g.canFetchEvidence(g.people[0], all[2], ref) {
 		t.Error("the uploader has taken the image out of its case")
 	}
-	for _, c := range all[1:] { // Their items are gone.
+	for _, c := range all[1:] { // The reported items no longer exist.
 		g.decideReport(g.people[0], c, pb.CaseDecision_REMOVE)
 	}
 	g.WaitAndSettle(time.Minute)
@@ -154,7 +154,8 @@ func TestAlbums_CaptionsPassTenantCheck(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 1)
-	g.SetLimits(map[string]any{"checked": true, "check_required": true, "max_text_utf16": 5}) // Nobody answers, so nothing may pass.
+	// The required check gets no answer.
+	g.SetLimits(map[string]any{"checked": true, "check_required": true, "max_text_utf16": 5})
 	for _, text := range []string{"short", "longer than a text may be"} {
 		_, err := g.Try(g.people[2], "Albums.Caption", &pb.CaptionAlbumItemRequest{
 			ConversationId: g.tribe,

@@ -26,7 +26,7 @@ func newAlbumFixture(t *testing.T, members int) *albumFixture {
 	return g
 }
 
-// add uploads an image, and adds it so many times.
+// add uploads an image and adds it to the album the given number of times.
 func (g *albumFixture) add(who entity.Caller, times int) (ref string) {
 	ref = do[*pb.BeginFileResponse](g.server, who, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
 	g.CallInternal(who, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Bytes: 9}})
@@ -41,7 +41,7 @@ func (g *albumFixture) addRequest(ref string, times int) *pb.AddToAlbumRequest {
 	return &pb.AddToAlbumRequest{ConversationId: g.tribe, Seq: g.seq, Items: slices.Repeat([]*pb.Album_Item{item}, times)}
 }
 
-// countVisible returns the number of items that somebody finds in all pages.
+// countVisible pages through the album and returns the number of items that a user can see.
 func (g *albumFixture) countVisible(who entity.Caller) (n int) {
 	for cursor, more := "", true; more; more = cursor != "" {
 		page := do[*pb.AlbumItemsResponse](g.server, who, "Albums.Items", &pb.AlbumItemsRequest{ConversationId: g.tribe, Seq: g.seq, Cursor: cursor})
@@ -99,7 +99,7 @@ func TestAlbums_TrollsCannotEmptyAlbum(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	g.WaitAndSettle(8 * 24 * time.Hour) // Nobody answers.
+	g.WaitAndSettle(8 * 24 * time.Hour) // The pending items get no decision.
 	if shown, kept := g.countVisible(g.people[2]), g.countVisible(g.people[1]); shown != 30 || kept != 40 {
 		t.Errorf("%d items are shown and %d kept, want 30 and 40", shown, kept)
 	}
@@ -193,7 +193,8 @@ func TestAlbums_StrangersDoNotSeeItemsOfMinor(t *testing.T) {
 		do[*pb.DeclareAgeResponse](g.server, p, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1990-01-01", Country: "US"})
 	}
 	do[*pb.CorrectAgeResponse](g.server, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: g.people[2].User, BirthDate: "2011-06-15"})
-	for _, who := range []entity.Caller{g.SignUp("stranger"), {Tenant: 1, Number: 77}} { // The second is not signed in.
+	// The second caller is not signed in.
+	for _, who := range []entity.Caller{g.SignUp("stranger"), {Tenant: 1, Number: 77}} {
 		if g.countVisible(who) != 1 || !g.canFetch(who, adult) || g.canFetch(who, minor) {
 			t.Errorf("%q sees %d items, want 1; fetches the adult's: %v, the minor's: %v",
 				who.User, g.countVisible(who), g.canFetch(who, adult), g.canFetch(who, minor))

@@ -20,17 +20,16 @@ import (
 	"kith/actors/user"
 )
 
-// A .seen file also contains what other people can notice of what a person does for themselves:
-// every command of a user needs a line for each field of its request. An example:
+// A .seen file also declares which other users can observe the effects of a user's command. Every request field of such
+// a command must appear in a line like this one:
 //
 //	noticed  Profiles.Change  direct member stranger  bio: "gardener"
 //
-// The test creates two worlds. They differ only in this call of ann's, which is made in one of
-// them. Then somebody calls every method that there is, about ann, in both worlds. They notice the
-// call if any reply or any event differs. So this also finds what no single field shows. Fields
-// that cannot be tried in this way are in a line that begins with "apart", below the reason.
+// The test creates two identical servers, and ann makes the call on only one of them. An observer then calls every
+// method about ann on both servers. If any reply or event differs, the observer has noticed the call. This also detects
+// indirect leaks. Fields that cannot be tested this way go in an "apart" line, below a comment that gives the reason.
 
-// observers are the people who look at ann, in the order of the lines.
+// observers are the users who observe ann, in the order in which "noticed" lines must list them.
 var observers = []string{
 	"direct",   // has a direct conversation with ann
 	"member",   // is in a group with ann
@@ -51,8 +50,8 @@ func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
 	if found, _ := filepath.Glob(featureDir + "*/" + *onlyFeature); *onlyFeature != "" && len(found) == 0 {
 		t.Fatalf("-feature: there is no feature %q", *onlyFeature)
 	}
-	covered := map[string][]string{} // the fields that are in a line, by method
-	quiet := map[string][]string{}   // what somebody finds if ann does nothing
+	covered := map[string][]string{} // request fields that .seen lines cover, by method
+	quiet := map[string][]string{}   // each observer's results when ann makes no call
 	leftOut := map[string]bool{}     // the features whose lines -run or -feature does not select
 	for _, who := range observers {
 		s := newObserverFixture(t)
@@ -102,14 +101,14 @@ func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
 	}
 }
 
-// A blocked person must not find out that they are blocked. What they find is what somebody finds
-// to whom ann shows nothing, and whom she does not answer.
+// A blocked user must not be able to detect the block. They get the same results as a user to whom ann's privacy rules
+// refuse everything.
 func TestPrivacy_BlockLooksLikeSilence(t *testing.T) {
 	t.Parallel()
 	for _, who := range []string{"direct", "member", "stranger", "follower"} {
 		silent := newObserverFixture(t)
 		calls := len(pb.PrivacyAction_name) - 1
-		if who == "follower" { // Whom ann has removed, and does not follow any more.
+		if who == "follower" { // A block ends following in both directions.
 			silent.act("Pages.Remove", fmt.Sprintf("user_id: %q", who))
 			silent.act("Pages.Unfollow", fmt.Sprintf("user_id: %q", who))
 			calls += 2
@@ -128,7 +127,7 @@ func TestPrivacy_BlockLooksLikeSilence(t *testing.T) {
 	}
 }
 
-// A stranger to a minor must not reach them, and finds what others find who are refused everything.
+// A stranger must not be able to reach a minor, and gets the same results as if privacy rules refused them everything.
 func TestAges_MinorLooksLikeSilence(t *testing.T) {
 	t.Parallel()
 	silent, minor := newObserverFixture(t), newObserverFixture(t)
@@ -139,14 +138,15 @@ func TestAges_MinorLooksLikeSilence(t *testing.T) {
 			minor.skipCall()
 		}
 	}
-	// Adults must not find a minor by their username, although whoever knows it can notice that. No card tells it to a stranger.
+	// Profiles.Find is exempt because adults must not find a minor by username. Only a user who already knows the
+	// username can notice this, and cards hide it from strangers.
 	finds := func(line string) bool { return strings.HasPrefix(line, "Profiles.Find ") }
 	if found := firstDifference(slices.DeleteFunc(silent.observe("stranger"), finds), slices.DeleteFunc(minor.observe("stranger"), finds)); found != "" {
 		t.Errorf("a stranger to a minor notices it: %s", found)
 	}
 }
 
-// parseNoticed splits a line into the method, who notices it, and the request.
+// parseNoticed splits a "noticed" line into the method, the observers and the request.
 func parseNoticed(words []string) (method string, who []string, text string) {
 	for i, word := range words[2:] {
 		if !slices.Contains(observers, word) && word != "nobody" {
@@ -159,7 +159,8 @@ func parseNoticed(words []string) (method string, who []string, text string) {
 	return words[1], who, ""
 }
 
-// personalFields returns the fields of a command with which people change something of their own.
+// personalFields returns the request fields of a public command that does not run on a conversation. For other methods
+// it returns nil.
 func personalFields(m *entity.Method) (fields []string) {
 	if m.Internal || m.ReadOnly() || m.On == pb.Kind_CONVERSATION {
 		return nil
@@ -263,7 +264,7 @@ func (s *observerFixture) actAs(who, method, text string) (fields []string) {
 	return fields
 }
 
-// skipCall lets as much time pass as a call of ann's takes.
+// skipCall advances the clock and the request counter as if ann had made a call.
 func (s *observerFixture) skipCall() {
 	s.Requests++
 	if err := s.Advance(time.Second); err != nil {
@@ -271,10 +272,10 @@ func (s *observerFixture) skipCall() {
 	}
 }
 
-// observe calls every method as somebody who is interested in ann: first all queries, then all
-// commands. It returns what they receive.
+// observe calls every public method about ann as the given observer, queries first. It returns the observer's replies,
+// events and exported rows.
 func (s *observerFixture) observe(who string) (all []string) {
-	if err := s.Advance(time.Minute); err != nil { // Until then a card can lack the latest follower.
+	if err := s.Advance(time.Minute); err != nil { // Follower counts on cards lag by up to a minute.
 		s.T.Fatal(err)
 	}
 	me := caller(1, who)
@@ -345,7 +346,7 @@ func clearTokens(m protoreflect.Message) {
 	})
 }
 
-// firstDifference returns the first difference between two worlds, or "".
+// firstDifference describes the first difference between two lists of results, or returns "" if they are equal.
 func firstDifference(quiet, found []string) string {
 	for i := range max(len(quiet), len(found)) {
 		switch {

@@ -55,7 +55,7 @@ func TestAllFeatures_RevealNothingToStrangers(t *testing.T) {
 			req.ProtoReflect().Set(id, protoreflect.ValueOfUint64(conversation))
 			reply, refused := s.Try(who, m.Name, req)
 			if refused == nil {
-				return fmt.Sprint(reply) // People.Get only needs the conversation to say more.
+				return fmt.Sprint(reply) // People.Get succeeds, since the conversation only adds details.
 			}
 			return refused.Code.String() + ": " + refused.Msg
 		}
@@ -124,7 +124,7 @@ func (s *server) rowsOf(tenant byte) *sim.Model {
 	return rows
 }
 
-// Its rows would be a list of who talks to it, and all of them would have to pass through one entity.
+// An assistant's entity must have no rows. They would list the assistant's users, and the entity would be a bottleneck.
 func TestAllFeatures_WriteNoRowsForAssistant(t *testing.T) {
 	t.Parallel()
 	for _, who := range []entity.Caller{caller(1, ann), entity.KeyCaller(1, "shop", "")} {
@@ -159,7 +159,8 @@ func TestAllFeatures_WriteNoRowsForAssistant(t *testing.T) {
 	}
 }
 
-// Otherwise something could be stored in a room, or about it in a list of chats.
+// Methods of other features must treat a room as missing. Otherwise they could store data in the room, or add the room
+// to a chat list.
 func TestAllFeatures_TreatRoomAsMissingConversation(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

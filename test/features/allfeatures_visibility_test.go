@@ -23,25 +23,24 @@ import (
 	"kith/internal/export"
 )
 
-// The .seen file in the folder of a feature contains what its queries show to each kind of
-// viewer, in a group and in a channel, where subscribers do not see each other. The words are
-// those of the events in seeing.live. "." means nothing, "-" means that the query is refused,
-// and zoe is also a person who joined, where events show that. A query for "nobody" is one
-// that no user can call.
+// Each feature's .seen file declares the data that its queries return to each kind of viewer, in a group and in a
+// channel (where subscribers cannot see each other). A cell lists the marker words in the reply: see buildHistory and
+// markerWords. "zoe" is the ID of another member. "." means that the reply has no marker words, and "-" means that the
+// query fails. A line that starts with "nobody" names a query that users cannot call.
 //
 //	group  Polls.Voters  zoe  zoe  -  -  zoe  -  -
 //
-// If a query shows something only after other calls, the file also contains these calls: each
-// is made by a person before some people were away, or during that time. $stays and $edited
-// are messages; $it is the message that the feature has sent, and $file the ref of a file of the owner.
+// The file can also list setup calls. A "before" call runs before any member leaves, and an "away" call runs while some
+// members are away. $stays and $edited are the seqs of two messages, $it is the seq of the message that the feature
+// sent, and $file is the ref of the owner's file.
 //
 //	away  zoe  Polls.Vote  seq: $it options: 1
 //
-// If a query needs more than the usual fields, the file has its requests. It shows what all of them show together.
+// If a query needs extra request fields, "asked" lines provide them. The results of all these requests are combined.
 //
 //	asked  Search.Within  sought{words: "stays"}
 
-// viewers are the columns. The newcomer may not see what was sent before they joined.
+// viewers are the columns of a .seen table. The newcomer cannot see messages sent before they joined.
 var viewers = []string{"owner", "member", "left", "removed", "returned", "newcomer", "stranger"}
 
 // refusal means that the query is refused.
@@ -72,8 +71,8 @@ func readSeen(t *testing.T) (all []seenLine) {
 	return all
 }
 
-// expectedVisibility returns what a query shows to each viewer in a group or a channel, or nil if no file
-// contains it.
+// expectedVisibility returns a query's expected marker words for each viewer in a group or channel, or nil if no .seen
+// file lists the query.
 func expectedVisibility(all []seenLine, where, query string) []string {
 	for _, s := range all {
 		if len(s.words) < 2 || s.words[1] != query || !slices.Contains([]string{where, "both", "nobody"}, s.words[0]) {
@@ -88,8 +87,8 @@ func expectedVisibility(all []seenLine, where, query string) []string {
 	return nil
 }
 
-// TestAllFeatures_DeclareVisibility calls every query that shows something of a conversation, as every kind of
-// viewer.
+// TestAllFeatures_DeclareVisibility calls every query that returns conversation data as every kind of viewer, and
+// compares the results with the .seen files.
 func TestAllFeatures_DeclareVisibility(t *testing.T) {
 	t.Parallel()
 	files := readSeen(t)
@@ -142,11 +141,11 @@ func hasEvents(d protoreflect.MessageDescriptor, within []protoreflect.FullName)
 type visibilityFixture struct {
 	*server
 	id    uint64
-	seqs  []uint64          // of its messages: "stays", "edited" and others
-	sent  map[string]uint64 // the seq of the message that a feature has sent, by its name
+	seqs  []uint64          // message seqs: "stays", "edited", then the others
+	sent  map[string]uint64 // seq of the message that each feature sent, by feature name
 	files []seenLine
-	ref   string            // of a file of the owner
-	heard map[string]string // everything that a person received live
+	ref   string            // ref of the owner's file
+	heard map[string]string // marker words that each user received live
 }
 
 // buildHistory creates the events of the conversation. While some people were away, one message was
@@ -182,7 +181,7 @@ func (s *visibilityFixture) buildHistory(channel bool) {
 	s.post("last")
 }
 
-// runCalls makes the calls in the .seen files for a period.
+// runCalls makes the "before" or "away" calls of the .seen files.
 func (s *visibilityFixture) runCalls(when string) {
 	s.T.Helper()
 	for _, line := range s.files {
@@ -222,7 +221,7 @@ func (s *visibilityFixture) post(text string) uint64 {
 	return s.command("owner", "Messages.Send", &pb.SendRequest{Content: pb.TextContent(text)}).(*pb.SendResponse).Seq
 }
 
-// command calls a command as a user, and records who receives what.
+// command calls a command as a user, and records the marker words that each viewer receives.
 func (s *visibilityFixture) command(user, method string, req proto.Message) proto.Message {
 	s.T.Helper()
 	r := req.ProtoReflect()
@@ -250,7 +249,7 @@ func (s *visibilityFixture) command(user, method string, req proto.Message) prot
 	return out.Reply
 }
 
-// markerWords returns the words of the test that a message contains, at any depth.
+// markerWords returns the test's marker words that occur anywhere in a message.
 func markerWords(t *testing.T, m proto.Message) string {
 	raw, err := proto.Marshal(m)
 	if err != nil {
@@ -273,7 +272,7 @@ func markerWords(t *testing.T, m proto.Message) string {
 	return strings.Join(found, " ")
 }
 
-// ask makes a query as a user, about everything that exists.
+// ask runs a query as a user, and returns the marker words in the replies.
 func (s *visibilityFixture) ask(m *entity.Method, user string) string {
 	var shown []string
 	for _, line := range s.files {
@@ -298,7 +297,8 @@ func (s *visibilityFixture) askWith(m *entity.Method, user string, req protorefl
 		"conversation_id": s.id, "seq": cmp.Or(s.sent[m.Feature], s.seqs[0]), "limit": uint32(50), "since": uint64(1), "until": uint64(1 << 60), "people": true,
 		"ref": s.ref, "question": s.seqs[0],
 	} {
-		if fd := fields.ByName(name); fd != nil && fd.Kind() != protoreflect.Int64Kind { // That `since` is a time, and no commit.
+		// An int64 `since` is a time, not a revision.
+		if fd := fields.ByName(name); fd != nil && fd.Kind() != protoreflect.Int64Kind {
 			req.Set(fd, protoreflect.ValueOf(value))
 		}
 	}
@@ -322,7 +322,7 @@ func (s *visibilityFixture) askWith(m *entity.Method, user string, req protorefl
 	return markerWords(s.T, out.Reply)
 }
 
-// recover returns what a device receives that was away from the beginning.
+// recover returns the marker words that a device receives when it replays the whole log.
 func (s *visibilityFixture) recover(user string) string {
 	pol, _ := policy.Profile("dev")
 	ref := entity.Conversation(1, s.id)
@@ -336,7 +336,7 @@ func (s *visibilityFixture) recover(user string) string {
 	return markerWords(s.T, all)
 }
 
-// export returns the words in the copy of somebody's data.
+// export returns the marker words in a user's data export.
 func (s *visibilityFixture) export(user string) string {
 	var out bytes.Buffer
 	err := export.Archive{Who: caller(1, user), Language: "en", Source: func(look func(v *entity.View)) error {
@@ -365,15 +365,14 @@ func (s *visibilityFixture) export(user string) string {
 		if err != nil {
 			s.T.Fatal(err)
 		}
-		if strings.HasSuffix(file.Name, ".json") { // The pages also have words of their own.
+		if strings.HasSuffix(file.Name, ".json") { // The HTML pages' own text could match marker words.
 			all = append(all, content...)
 		}
 	}
 	return markerWords(s.T, &pb.Text{Text: string(all)})
 }
 
-// compare checks what a person is shown: exactly what the table contains, and nothing that
-// they did not receive when it happened.
+// compare checks that a user sees exactly the marker words in the table, and that the user also received them live.
 func (s *visibilityFixture) compare(what, user, got, want string) {
 	if got != want {
 		s.T.Errorf("%s shows %s %q, want %q", what, user, got, want)

@@ -113,7 +113,7 @@ func TestAssistants_PendingAnswersAreLimitedAndExpire(t *testing.T) {
 	if refused == nil || refused.Code != entity.TooLarge {
 		t.Errorf("the 33rd question gets %v, want too_large", refused)
 	}
-	for range 2 { // The answers that have failed meanwhile stay for a day, too.
+	for range 2 { // Answers that fail on the first day are kept for another day.
 		if err := s.Advance(25 * time.Hour); err != nil {
 			t.Fatal(err)
 		}
@@ -173,7 +173,7 @@ func TestAssistants_GroupAnswersFollowErasurePolicy(t *testing.T) {
 			return &pb.AnswerReceiptRequest{ConversationId: team, Seq: seq + 2}
 		}
 		answers := map[*pb.AnswerReceiptRequest]bool{ask(owner): true}
-		for range 25 { // More than one Step revokes.
+		for range 25 { // More answers than one step can revoke.
 			answers[ask(asker)] = stays
 		}
 		doAsServer[*pb.EraseAccountResponse](s, asker, &pb.EraseAccountRequest{})
@@ -190,7 +190,7 @@ func TestAssistants_AnswerExpiresWithQuestion(t *testing.T) {
 	t.Parallel()
 	const day = 86400
 	for _, c := range []struct {
-		asked, answered uint32 // the timer then
+		asked, answered uint32 // auto-delete setting at the time of the question and of the answer
 		kept            bool
 	}{{day, 0, false}, {day, 2 * day, false}, {day, day, true}, {2 * day, day, true}, {0, day, true}} {
 		s := newServer(t)

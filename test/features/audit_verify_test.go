@@ -70,7 +70,7 @@ func TestAudit_VerifyDetectsTampering(t *testing.T) {
 	f.wantFailure("incomplete", signed[:40], nil)
 	f.wantFailure("another tenant", strings.ReplaceAll(signed, "audit/1", "audit/2"), nil)
 
-	forged := auditFixture{newServer(t)} // It has the same key, and consistent hashes.
+	forged := auditFixture{newServer(t)} // The forged log has the same key and consistent hashes.
 	forged.add(7, "case.note")
 	forged.wantFailure("rewritten", signed, nil)
 

@@ -43,8 +43,8 @@ func (r *channelFixture) views(seqs ...uint64) map[uint64]uint32 {
 	return got
 }
 
-// viewRandomly lets subscribers view up to random posts, and compares the counts with how far each
-// subscriber has viewed.
+// viewRandomly has random subscribers view the channel up to random posts, and checks the view counts against each
+// subscriber's position.
 func (r *channelFixture) viewRandomly(posts []uint64, rounds int) {
 	r.T.Helper()
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -87,8 +87,8 @@ func TestChannels_CountsOneViewPerSubscriber(t *testing.T) {
 	}
 }
 
-// TestChannels_CountsViewsInLongLog has posts on both sides of the borders of every level, in a
-// log whose other events were deleted long ago.
+// TestChannels_CountsViewsInLongLog puts posts on both sides of the range boundaries at every level of the view counts.
+// The log's other events have been deleted.
 func TestChannels_CountsViewsInLongLog(t *testing.T) {
 	t.Parallel()
 	young := newChannelFixture(t)
@@ -126,13 +126,13 @@ const (
 	viewTable   = 0x89
 )
 
-// wideKey is rowKey in a table whose number takes two bytes.
+// wideKey is like rowKey, for a table with a two-byte number.
 func wideKey(ref entity.Ref, table byte, k entity.Key) []byte {
 	key := rowKey(ref, 0x80, nil)
 	return append(append(key, table), k...)
 }
 
-// verifyDamaged damages a copy of the rows and returns what a recount finds.
+// verifyDamaged corrupts a copy of the rows and returns the problems that Verify reports.
 func (r *channelFixture) verifyDamaged(damage func(rows *sim.Model, ref entity.Ref)) string {
 	r.T.Helper()
 	rows := r.Rows().Clone()
@@ -202,7 +202,7 @@ func TestChannels_VerifyReportsWrongCounts(t *testing.T) {
 	}
 }
 
-// Otherwise a channel with one subscriber would be a read receipt that nobody can turn off.
+// If every view counted, a channel with one subscriber would act as a read receipt that the subscriber cannot turn off.
 func TestChannels_ViewerWithoutReceiptsIsNotCounted(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"nothing", "receipts off", "discreet", "a block"} {

@@ -39,7 +39,7 @@ func collectExpiringRows(t *testing.T) (rows []expiringRow) {
 		t.Fatal(err)
 	}
 	wanted := tablesWithTTL()
-	delete(wanted, "Log")                                 // The soak covers it.
+	delete(wanted, "Log")                                 // The soak simulation covers this table.
 	delete(wanted, "DeadLetter")                          // The host deletes these rows. See TestSweeper_DeletesExpiredDeadLetters.
 	scripts, _ := filepath.Glob(featureDir + "*/*/*.txt") // The pattern is valid.
 	for _, name := range scripts {
@@ -82,8 +82,8 @@ func tablesWithTTL() map[string]bool {
 	return tables
 }
 
-// check switches a copy of the row's server to the actual policy, and returns an error unless the row is deleted
-// when the promised policy says.
+// check runs a copy of the row's server under the actual policy. It returns an error unless the row is deleted at the
+// time that the promised policy specifies.
 func (r expiringRow) check(t *testing.T, promised, actual policy.Policy) error {
 	const sweepDelay = time.Hour + time.Minute
 	s := r.server.Fork()

@@ -22,7 +22,7 @@ func (s *server) isErased(c entity.Caller) bool {
 	return s.CallInternal(c, "Accounts.ErasureStatus", &pb.ErasureStatusRequest{}).Reply.(*pb.ErasureStatusResponse).ErasedAt != 0
 }
 
-// beginWaits returns a server on which ann has asked for a copy and for the end of the account.
+// beginWaits returns a server on which ann has requested a data export and the deletion of her account.
 func beginWaits(t *testing.T, ahead time.Duration) (*server, entity.Caller) {
 	s := newServer(t)
 	ann := caller(1, "ann")
@@ -36,7 +36,7 @@ func beginWaits(t *testing.T, ahead time.Duration) (*server, entity.Caller) {
 	return s, ann
 }
 
-// wantWaits checks that a copy takes one more wait, and that the account ends within two.
+// wantWaits checks that the export is ready after one more safetyDelay, and that the account is erased within two.
 func (s *server) wantWaits(ann entity.Caller) {
 	s.T.Helper()
 	from := do[*pb.ExportResponse](s, ann, "Accounts.Export", &pb.ExportRequest{}).Times.From
@@ -70,7 +70,7 @@ func TestClock_WaitsEndAfterSetback(t *testing.T) {
 	t.Parallel()
 	s, ann := beginWaits(t, 0)
 	s.moveTime(-300 * safetyDelay)
-	s.CallInternal(ann, "Accounts.Erase", &pb.EraseAccountRequest{Due: true}) // The host recalls all timers.
+	s.CallInternal(ann, "Accounts.Erase", &pb.EraseAccountRequest{Due: true}) // The host reruns all timers.
 	s.wantWaits(ann)
 }
 
@@ -111,7 +111,8 @@ func TestClock_SignOutEndsTokensDespiteJumps(t *testing.T) {
 	}
 }
 
-// Both may have come back after the backup.
+// A user who was idle or had requested deletion may have returned after the backup was taken. So a restore restarts the
+// waiting period before erasure.
 func TestClock_RestoreRestartsWaits(t *testing.T) {
 	t.Parallel()
 	const month = 30 * 24 * time.Hour
@@ -121,7 +122,7 @@ func TestClock_RestoreRestartsWaits(t *testing.T) {
 	policy.KeyOf("idle_account_ttl").Set(&pol, month)
 	idle.SetPolicy(pol)
 	idle.CallInternal(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
-	idle.moveTime(month) // The warning.
+	idle.moveTime(month) // Triggers the inactivity warning.
 	for name, s := range map[string]*server{"leaving": leaving, "idle": idle} {
 		s.Restored = s.Now().Add(month).Unix()
 		for _, want := range []bool{false, true} {

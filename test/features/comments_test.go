@@ -118,7 +118,8 @@ func (d *tribeFixture) setCommentsClosed(c entity.Caller, post uint64, closed bo
 	return refused == nil
 }
 
-// Each change is an event for the whole tribe, so whoever is banned must run out of them.
+// Closing or reopening comments sends an event to the whole tribe, so a banned author must not be able to keep toggling
+// them.
 func TestComments_AuthorCannotReopenAfterModerator(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 2)
@@ -157,7 +158,8 @@ func TestComments_BlockHidesNothingFromPageOwner(t *testing.T) {
 	do[*pb.RevokeResponse](s, ann, "Messages.Revoke", &pb.RevokeRequest{ConversationId: thread, Seq: insult})
 }
 
-// The post asks its thread, and the comment its tribe, each before the other has changed.
+// A comment is sent while the post becomes public, and each command reads the other entity's old state. The post's new
+// readers must not see that comment.
 func TestComments_RaceWithWiderAudienceAddsNoReaders(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
@@ -212,7 +214,7 @@ func TestComments_MinorReadsOnlyFriendsUnderRestrictedPost(t *testing.T) {
 	friends, own := s.Send(ann, d.thread, "hello"), s.Send(kim, d.thread, "hi")
 	do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: pb.TextContent("write to me"), Reply: &pb.Reply{Seq: own}})
 
-	for _, role := range []pb.Role{pb.Role_MEMBER, pb.Role_ADMIN} { // Nobody is asked before they get a role.
+	for _, role := range []pb.Role{pb.Role_MEMBER, pb.Role_ADMIN} { // A role is assigned without the member's consent.
 		do[*pb.SetRoleResponse](s, ann, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: "kim", Role: role})
 		var read []uint64
 		for _, e := range do[*pb.HistoryResponse](s, kim, "Messages.History", &pb.HistoryRequest{ConversationId: d.thread}).Events {

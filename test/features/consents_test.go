@@ -59,7 +59,7 @@ func TestConsents_WithdrawalDuringImport(t *testing.T) {
 	}
 }
 
-// The ledger has a limit, which must not keep anybody from withdrawing.
+// A user must be able to withdraw consent even when the consent ledger is full.
 func TestConsents_WithdrawalIgnoresLedgerLimit(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

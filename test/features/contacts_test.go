@@ -28,9 +28,8 @@ func (r *readCounter) Scan(lower, upper []byte, reverse bool, yield func(key, va
 	return r.Reader.Scan(lower, upper, reverse, yield)
 }
 
-// Whoever does not want to be found, or has blocked somebody, cannot be told from a number that
-// nobody has: neither by the reply, nor by the work that it takes. Neighbouring rows are read at
-// once, so there are two more reads if there are none.
+// If a number's owner is hidden or has blocked the caller, the number must look unregistered, both in the reply and in
+// the amount of work. Adjacent rows are read together, so a number without rows costs two extra reads.
 func TestContacts_HiddenNumberLooksUnregistered(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -86,7 +85,7 @@ func (s *server) signIn(c entity.Caller, number uint64) {
 	}
 }
 
-// Somebody who tries numbers gets no further by importing and forgetting them again and again.
+// Repeatedly importing and forgetting contacts must not bypass the limit on phone number lookups.
 func TestContacts_NumbersCannotBeEnumerated(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -134,7 +133,7 @@ func TestContacts_ImportedNumberCreatesContactOnce(t *testing.T) {
 	s.signIn(again, bobsNumber)
 	do[*pb.SetPrivacyResponse](s, again, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
 	s.WaitAndSettle(24 * time.Hour)
-	s.signIn(kim, 15550000007) // This begins a search.
+	s.signIn(kim, 15550000007) // Signing in looks up kim's imported numbers again.
 	s.importBob(kim)
 	if got := do[*pb.ListContactsResponse](s, kim, "Contacts.List", &pb.ListContactsRequest{}).Contacts; len(got) != 0 {
 		t.Errorf("kim has the contacts %v", got)
@@ -173,7 +172,7 @@ func (s *server) importBob(c entity.Caller) {
 	})
 }
 
-// newImportedContact returns a server on which kim's address book has made eve her contact.
+// newImportedContact returns a server on which eve became kim's contact through an address book import.
 func newImportedContact(t *testing.T) (s *server, kim, eve entity.Caller) {
 	s = newServer(t)
 	kim, eve = s.SignUp("kim"), s.SignUp("eve")

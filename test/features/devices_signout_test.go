@@ -52,8 +52,8 @@ func (s *signOutFixture) connect(b deviceToken) *entity.Error {
 	return s.call(b.device, "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: b.issued})
 }
 
-// Many devices are signed out and return, more than the server stores individually. Old tokens
-// are never accepted, and devices that were not signed out stay signed in.
+// The test signs out more devices than the server tracks individually, and signs them in again. Their old tokens must
+// never be accepted, and other devices must stay signed in.
 func TestDevices_SignOutInvalidatesOlderTokens(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()

@@ -240,8 +240,8 @@ func TestDialogs_SyncResetsForeignTokens(t *testing.T) {
 	}
 }
 
-// Scripts have too few users to show every loop. The sharded server fails the test if a query asks in a
-// loop or takes too many round trips.
+// Feature scripts have too few users to expose every unbatched ask. The sharded server fails the test if a query asks
+// in a loop or takes too many round trips.
 func TestDialogs_QueriesBatchManyAuthors(t *testing.T) {
 	t.Parallel()
 	s := newShardedServer(t)

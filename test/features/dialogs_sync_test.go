@@ -172,8 +172,7 @@ func TestDialogs_SyncPageFitsFrame(t *testing.T) {
 	}
 }
 
-// TestDialogs_SyncReportsDeletionsOnOtherDevices deletes messages more often than the server stores
-// individually.
+// TestDialogs_SyncReportsDeletionsOnOtherDevices makes more deletions than the server tracks individually.
 func TestDialogs_SyncReportsDeletionsOnOtherDevices(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -254,7 +253,8 @@ func TestDialogs_SyncSkipsNothingAfterReadError(t *testing.T) {
 	}
 }
 
-// On a quiet server the number of commits after a request would tell whether its receiver has blocked the caller.
+// Sync tokens must hide the commit count. On an idle server, the count would reveal whether the recipient of a request
+// has blocked the caller.
 func TestDialogs_SyncTokenHidesCommitCount(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -298,7 +298,7 @@ func similar(a, b string) bool {
 	return 3*same >= len(a)
 }
 
-// A device that does not know it would wait for events that only subscribers get.
+// A device must learn that a conversation has become large, because it then has to subscribe to receive events.
 func TestDialogs_SyncReportsLargeConversation(t *testing.T) {
 	t.Parallel()
 	for _, create := range []func(*server, entity.Caller) uint64{

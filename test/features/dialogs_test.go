@@ -13,7 +13,7 @@ import (
 	"kith/actors/policy"
 )
 
-// A lookupCounter counts how often rows are looked up, however many are found.
+// A lookupCounter counts store lookups, regardless of how many rows each returns.
 type lookupCounter struct {
 	entity.Reader
 	lookups int
@@ -29,9 +29,8 @@ func (r *lookupCounter) Scan(lower, upper []byte, reverse bool, yield func(key, 
 	return r.Reader.Scan(lower, upper, reverse, yield)
 }
 
-// For each direct conversation, a list looks up its rows, the end of its log and, if their key
-// is before the viewer's, the other member. It does so only once, although it orders all
-// dialogs before it shows one.
+// Dialogs.List needs up to three lookups per direct conversation: its rows, the end of its log, and the other member if
+// their key sorts before the viewer's. Sorting the dialogs and building the reply must share these lookups.
 func TestDialogs_ListReadsDirectChatOnce(t *testing.T) {
 	t.Parallel()
 	const dialogs, looksEach = 40, 3
@@ -59,8 +58,8 @@ func TestDialogs_ListReadsDirectChatOnce(t *testing.T) {
 	}
 }
 
-// The profiles of the people in a page are requested within the limits of one call, and all
-// pages together contain everybody.
+// Each page must load its users' profiles within the limit on asks per query. Together, the pages must include every
+// user.
 func TestDialogs_PagesIncludeAllProfilesWithinLimits(t *testing.T) {
 	t.Parallel()
 	const dialogs = 120

@@ -12,8 +12,8 @@ import (
 	"kith/actors/sim"
 )
 
-// TestDirects_BlockLooksLikeSilence makes the same calls after bob has blocked ann and after he has blocked
-// somebody else. Everything that ann receives in their direct conversation must be the same.
+// TestDirects_BlockLooksLikeSilence makes the same calls on two servers, where bob has blocked either ann or another
+// user. Ann must get identical results in their direct conversation.
 func TestDirects_BlockLooksLikeSilence(t *testing.T) {
 	t.Parallel()
 	quiet, blocked := observeAfterBlock(t, "cat"), observeAfterBlock(t, "ann")
@@ -27,7 +27,7 @@ func TestDirects_BlockLooksLikeSilence(t *testing.T) {
 	}
 }
 
-// observeAfterBlock returns what ann receives after bob has blocked somebody.
+// observeAfterBlock returns ann's replies and events after bob has blocked the given user.
 func observeAfterBlock(t *testing.T, blocks string) (all []string) {
 	s := newServer(t)
 	s.SetLimits(clearingPolicy)
@@ -80,7 +80,7 @@ func observeAfterBlock(t *testing.T, blocks string) (all []string) {
 	return all
 }
 
-// observeCall makes a call and returns what the caller receives: the reply, events and signals.
+// observeCall makes a call and returns the reply, events and signals that the caller receives.
 func (s *server) observeCall(c entity.Caller, method string, req proto.Message) string {
 	s.T.Helper()
 	call, refused := s.Registry.NewCall(s.Registry.ByName(method), c, proto.Clone(req))
@@ -92,7 +92,7 @@ func (s *server) observeCall(c entity.Caller, method string, req proto.Message) 
 		s.T.Fatalf("%s: %v", method, err)
 	}
 	if synced, ok := out.Reply.(*pb.SyncResponse); ok {
-		synced.Token = "" // It has the number of the last commit, to which all people contribute.
+		synced.Token = "" // The token contains the revision, which depends on all users' commits.
 	}
 	received := entity.Outcome{Reply: out.Reply, Err: out.Err}
 	for _, e := range out.Events {

@@ -132,7 +132,7 @@ func TestDiscovery_SkipsHiddenResultsWithinMinimumLimits(t *testing.T) {
 	}
 }
 
-// createWeeklyMeetup makes a public meetup without an area that is in some days, and then each week.
+// createWeeklyMeetup creates a public weekly meetup without an area, starting in the given number of days.
 func (s *server) createWeeklyMeetup(c entity.Caller, tribe uint64, title string, days int, times uint32) uint64 {
 	s.T.Helper()
 	day := s.Now().UTC().AddDate(0, 0, days).Format(time.DateOnly)
@@ -314,7 +314,7 @@ func (s *server) createTribe(c entity.Caller, req *pb.CreateTribeRequest) uint64
 	return do[*pb.CreateTribeResponse](s, c, "Tribes.Create", req).ConversationId
 }
 
-// discover returns the names on all pages.
+// discover pages through Discovery.Find and returns the names of all results.
 func (s *server) discover(c entity.Caller, req *pb.DiscoverRequest) (names []string) {
 	s.T.Helper()
 	for {
@@ -329,7 +329,7 @@ func (s *server) discover(c entity.Caller, req *pb.DiscoverRequest) (names []str
 	}
 }
 
-// createMeetup makes a meetup that is in two days.
+// createMeetup creates a meetup that starts in two days.
 func (s *server) createMeetup(c entity.Caller, tribe uint64, title string, readers pb.Readers_Kind) uint64 {
 	s.T.Helper()
 	day := s.Now().UTC().AddDate(0, 0, 2).Format(time.DateOnly)
@@ -361,7 +361,7 @@ func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
 		s.createMeetup(owner, id, "Canary", pb.Readers_PUBLIC)
 		return id
 	}
-	// Whatever has become of the meetup, its tribe must then go without telling anybody of it.
+	// thenHidden ends the meetup's listing, checks that only the tribe is still listed, and then hides the tribe.
 	thenHidden := func(ends func(*server, uint64)) func(*server, uint64) {
 		return func(s *server, id uint64) {
 			ends(s, id)

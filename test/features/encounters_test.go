@@ -17,7 +17,7 @@ import (
 	"kith/geo/meeting"
 )
 
-// maxEncounterDelay is when two people have heard of a meeting at the latest.
+// maxEncounterDelay is the longest time until two users are notified of their encounter.
 const maxEncounterDelay = 12*time.Hour + time.Minute
 
 func (s *server) enableEncounters(users ...string) {
@@ -26,7 +26,7 @@ func (s *server) enableEncounters(users ...string) {
 	}
 }
 
-// reportEncounter has people report the same new word.
+// reportEncounter has the users report the same new secret token (word).
 func (s *server) reportEncounter(users ...string) {
 	s.T.Helper()
 	word := fmt.Appendf(nil, "%c%015d", s.Requests%100, s.Requests)
@@ -38,7 +38,7 @@ func (s *server) reportEncounter(users ...string) {
 
 func (s *server) correctToMinor(c entity.Caller) {
 	s.SetLimit("ask_age", true)
-	defer s.SetLimit("ask_age", false) // The others have not said theirs.
+	defer s.SetLimit("ask_age", false) // The other users have not declared an age.
 	do[*pb.DeclareAgeResponse](s, c, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "2009-06-01"})
 }
 
@@ -47,7 +47,7 @@ func (s *server) encounters(user string) []*pb.MetPerson {
 	return do[*pb.ListEncountersResponse](s, caller(1, user), "Encounters.List", &pb.ListEncountersRequest{}).People
 }
 
-// observeEncounters returns all that somebody can find out: their list, their events, and the copy of their data.
+// observeEncounters returns everything that a user can observe: their encounters, their last seq and their data export.
 func (s *server) observeEncounters(user string) string {
 	me := caller(1, user)
 	all := []string{fmt.Sprint(s.encounters(user))}
@@ -185,9 +185,9 @@ func TestEncounters_DailyEncounterNotifiesOnceUnlessFriends(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name    string
-		every   int // days
+		every   int // days between meetings
 		friends bool
-		want    []int // the days of the meetings that are told
+		want    []int // days whose meetings the users are notified of
 	}{{"colleagues", 1, false, []int{0}}, {"friends", 1, true, []int{0, 7, 14}}, {"twice a week", 3, false, []int{0, 9, 18}}} {
 		s := newServer(t)
 		s.enableEncounters(ann, "bob")
@@ -213,7 +213,7 @@ func TestEncounters_DailyEncounterNotifiesOnceUnlessFriends(t *testing.T) {
 // rowsOfEncounters counts the rows of all tables of encounters.
 func (s *server) rowsOfEncounters() map[string]int {
 	found := map[string]int{}
-	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
+	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // In-memory scans never fail.
 		name, _ := s.Registry.TableOf(key)
 		if slices.Contains([]string{"ReportedWords", "WaitingWord", "Meeting", "MeetingLink", "Encounter", "MutualWave"}, name) {
 			found[name]++
@@ -223,9 +223,9 @@ func (s *server) rowsOfEncounters() map[string]int {
 	return found
 }
 
-// rowsOfPair counts the rows, also of the kernel, that have the number of a pair or those of both its people.
+// rowsOfPair counts the rows in any table whose key contains the pair's number or both users' numbers.
 func (s *server) rowsOfPair(a, b string) (n int) {
-	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
+	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // In-memory scans never fail.
 		has := func(number uint64) bool { return bytes.Contains(key, entity.Key(nil).U64(number)) }
 		if has(entity.Secret{}.DirectNumber(1, a, b)) || has(entity.UserNumber(1, a)) && has(entity.UserNumber(1, b)) {
 			n++
@@ -258,19 +258,19 @@ func checkNoEncounterRows(t *testing.T, ann string) {
 		s.Wait(maxEncounterDelay)
 		s.Try(me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
 		s.Try(caller(1, "bob"), "Encounters.Wave", &pb.WaveRequest{UserId: ann})
-		s.reportEncounter(ann, "cat") // They have not been told yet.
+		s.reportEncounter(ann, "cat") // Neither user has been notified yet.
 		s.reportEncounter(ann)
 		if before := s.rowsOfEncounters(); len(before) != 6 {
 			t.Fatalf("the tables have %v, want rows in all six", before)
 		}
 		s.WithView(caller(1, "bob"), func(v *entity.View) {
-			if events := v.Head().Seq; events != 1 { // Their times would be those of hers.
+			if events := v.Head().Seq; events != 1 { // Event times would reveal the times of ann's activity.
 				t.Errorf("his log has %d events, want only his consent", events)
 			}
 		})
 		ends(s)
 		left := s.rowsOfEncounters()
-		// The others keep what they have reported, and she how much it was, in two parts.
+		// The other users keep their reports. Unless erased, ann keeps a report count for each of two 6-hour periods.
 		left["ReportedWords"] -= map[string]int{"withdrawn": 4, "a minor": 4, "erased": 2}[name]
 		if n := s.CountRowsWith("0000000000"); n != map[bool]int{false: 2}[name == "time is over"] {
 			t.Errorf("%s: %d rows have words, want only those of the others", name, n)
@@ -304,7 +304,7 @@ func TestEncounters_WithdrawalDeletesManyEncounters(t *testing.T) {
 
 func TestEncounters_UnmatchedTokenExpiresInTwoDays(t *testing.T) {
 	t.Parallel()
-	for hours := range 4 { // A day has four parts, and three steps in which rows are deleted.
+	for hours := range 4 { // A day has four 6-hour periods, but rows are deleted in three steps.
 		s := newServer(t)
 		s.Wait(time.Duration(hours) * meeting.PartLength)
 		s.enableEncounters(ann, "bob")
@@ -355,7 +355,7 @@ func TestEncounters_WithdrawalDoesNotResetQuota(t *testing.T) {
 	}
 }
 
-// Whom people meet is used for nothing else: no recommendation, no search and no advertisement can read it.
+// Only the encounters feature may read its tables, so recommendations, search and ads cannot use them.
 func TestEncounters_TablesHaveNoOtherReader(t *testing.T) {
 	t.Parallel()
 	key := regexp.MustCompile(`\b(ReportedWords|WaitingWord|Meeting|MeetingLink|Encounter)Key\b`)
@@ -379,7 +379,8 @@ func TestEncounters_TablesHaveNoOtherReader(t *testing.T) {
 	}
 }
 
-// The wave arrives after bob has forgotten ann and met her anew, which here is that only his tell is late.
+// Ann waves, and then her encounter with bob is removed and added again before his side is updated. Her old wave must
+// not make his wave mutual.
 func TestEncounters_WaveDoesNotOutliveSendersEncounter(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

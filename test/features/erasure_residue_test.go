@@ -15,7 +15,7 @@ func TestErasure_NoNameOutlivesAllMembers(t *testing.T) {
 	do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "kingfisher tribe"})
 	do[*pb.CreateChannelResponse](s, me, "Channels.Create", &pb.CreateChannelRequest{Name: "kingfisher channel"})
 	group := do[*pb.CreateGroupResponse](s, me, "Groups.Create", &pb.CreateGroupRequest{Name: "kingfisher group"}).ConversationId
-	for i := range 300 { // More than one Step reads or rewrites.
+	for i := range 300 { // More messages than one step can read or rewrite.
 		s.Send(me, group, "hello")
 		if i%5 == 0 {
 			text := "kingfisher " + string(rune('A'+i/5))

@@ -9,9 +9,9 @@ import (
 	"kith/actors/pb"
 )
 
-// An app may give the id of an erased person to somebody else, who must be a stranger to everybody.
+// An app may assign an erased user's ID to a new user, who must not inherit any relationships.
 
-// reuseID erases somebody, and signs up the next person with their id.
+// reuseID erases a user and signs up a new user with the same ID.
 func (s *server) reuseID(c entity.Caller) {
 	s.T.Helper()
 	s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
@@ -103,7 +103,7 @@ func TestErasure_AddressBookNeedsNewImport(t *testing.T) {
 	}
 }
 
-// newSuccessorChat returns a chat of ann's with somebody who is erased, and whose successor has opened it.
+// newSuccessorChat creates a chat between ann and bob, erases bob, and has a new user with his ID open the chat.
 func newSuccessorChat(t *testing.T, before func(s *server, ann entity.Caller, chat uint64)) (s *server, ann, bob entity.Caller, chat uint64) {
 	s = newServer(t)
 	ann, bob = s.SignUp("ann"), s.SignUp("bob")

@@ -17,7 +17,7 @@ type fakeApprover struct{}
 
 func (fakeApprover) Answer(q *entity.PendingAsk, done func()) {
 	q.Answer(q.Method.NewReply(), nil)
-	go done() // It ends when done returns.
+	go done()
 }
 
 // settle waits until every call and every tell has had its effect.
@@ -32,7 +32,7 @@ func (c *hostFixture) settle() {
 	}
 }
 
-// erase erases a person and waits until all have forgotten them.
+// erase erases a user and waits until all entities have processed the erasure.
 func (c *hostFixture) erase(i int) {
 	began := time.Now()
 	must[*pb.DeleteAccountResponse](c, c.person(i), "Accounts.Delete", &pb.DeleteAccountRequest{UserId: c.person(i).User})
@@ -40,7 +40,7 @@ func (c *hostFixture) erase(i int) {
 	c.Logf("the erasure took %v", time.Since(began))
 }
 
-// Others go on as before in the group of an erased owner, however many they are.
+// When the owner of a large group is erased, the other members stay and the earliest one becomes the owner.
 func TestErasure_OwnerOfLargeGroup(t *testing.T) {
 	t.Parallel()
 	c := newHostFixture(t)
@@ -56,7 +56,7 @@ func TestErasure_OwnerOfLargeGroup(t *testing.T) {
 
 var dialogs = flag.Int("dialogs", 700, "how many people know the person who is erased")
 
-// Somebody who knows thousands of people is forgotten by all of them, in pages.
+// Erasure pages through all of a user's conversations, even if there are thousands.
 func TestErasure_ReachesEveryConversation(t *testing.T) {
 	t.Parallel()
 	c := newHostFixture(t)
@@ -65,7 +65,7 @@ func TestErasure_ReachesEveryConversation(t *testing.T) {
 	}
 	c.settle()
 	c.erase(0)
-	c.verify() // It finds every row about an erased person.
+	c.verify() // Reports any leftover row about an erased user.
 	view := c.db.Snapshot()
 	defer view.Close() //nolint:errcheck // The store is in memory.
 	rows := 0
@@ -78,7 +78,7 @@ func TestErasure_ReachesEveryConversation(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	const left = 4 // Of the account, its timer, the number of the last tell, and since when tokens are valid.
+	const left = 4 // The account, its timer, the last tell number, and the time from which tokens are valid.
 	if rows > left {
 		t.Errorf("%d rows are left of an erased person, want %d", rows, left)
 	}
@@ -152,7 +152,8 @@ func TestErasure_KeptCopiesAreAnonymous(t *testing.T) {
 	}
 }
 
-// A guardian and their ward are erased at the same moment, so each tells the other to forget them.
+// A guardian and a minor are erased at the same time, and each sends the other Accounts.ForgetRelation. The exchange of
+// tells must end.
 func TestErasure_MutualErasureTerminates(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -202,7 +203,8 @@ func TestErasure_ReachesConversationUnknownToUser(t *testing.T) {
 	}
 }
 
-// A user and a name are swept at different times. So each of these rows can outlive the row of the user that has led to it.
+// User entities and name entities are swept at different times, so a name's row can outlive the user's row that points
+// to it. Erasure must still delete the name's row.
 func TestErasure_FindsOrphanedUsernameRow(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -227,7 +229,7 @@ func TestErasure_FindsOrphanedUsernameRow(t *testing.T) {
 				p.moveTime(time.Minute)
 			}
 			outlived = p.CountRows(c.other) > 0
-			p.correctClock(c.life) // With a clock that was ahead, the next sweep is far away.
+			p.correctClock(c.life) // Setting the clock back postpones the next sweep.
 			if c.own == "FormerName" {
 				p.run(who, "Logins.Confirm", `proved {id: 3 credential {method: MAIL name: "+other"}}`)
 			}

@@ -15,13 +15,12 @@ import (
 	"kith/actors/pb"
 )
 
-// The copy of somebody's data must not tell them more about others than the API does. Rows outside of
-// their own entity are also written by the commands of others, so each such table needs a line in a
-// .seen file, with the fields that the copy has:
+// A user's data export must not reveal more about other users than the API does. Other users' commands can write rows
+// outside the user's own entity, so each such table needs a line in a .seen file that lists its exported fields:
 //
 //	copied  PollVote  options
 //
-// The comment above the line says why they may know these fields, and that the row exists at all.
+// A comment above the line explains why the user may see these fields and know that the row exists.
 
 func TestAllFeatures_DeclareExportedRows(t *testing.T) {
 	t.Parallel()
@@ -60,8 +59,8 @@ func exportedFields(d protoreflect.MessageDescriptor) (names []string) {
 	return names
 }
 
-// In each case there are several worlds, in which ann decides differently about somebody. The replies that
-// they get are the same in all of them, so their copies must be, too.
+// Each case has several scenarios, in which ann makes different decisions about another user. That user gets the same
+// API replies in every scenario, so their data exports must be the same too.
 func TestExport_HidesDecisionsOfOthers(t *testing.T) {
 	t.Parallel()
 	const (
@@ -94,7 +93,7 @@ func TestExport_HidesDecisionsOfOthers(t *testing.T) {
 			var first []string
 			for i, steps := range c.worlds {
 				s := newObserverFixture(t)
-				s.act("Pages.Unfollow", `user_id: "follower"`) // A block would end this, which they see.
+				s.act("Pages.Unfollow", `user_id: "follower"`) // Otherwise a block would visibly end ann's following.
 				s.runSteps(c.who, steps)
 				if rows := s.exportRows(caller(1, c.who)); i == 0 {
 					first = rows
@@ -106,7 +105,7 @@ func TestExport_HidesDecisionsOfOthers(t *testing.T) {
 	}
 }
 
-// The numbers of members count everybody who has ever come.
+// Member numbers are sequential, so exporting one would reveal how many users have ever followed the page.
 func TestExport_HidesCountOfFormerFollowers(t *testing.T) {
 	t.Parallel()
 	copyAfter := func(earlier string) []string {
@@ -123,7 +122,7 @@ func TestExport_HidesCountOfFormerFollowers(t *testing.T) {
 	}
 }
 
-// runSteps makes calls of ann's and of somebody else. An empty step takes as long as a call.
+// runSteps makes calls as ann or as the given user. An empty step advances the clock as a call would.
 func (s *observerFixture) runSteps(who string, steps []string) {
 	s.T.Helper()
 	for _, step := range steps {
@@ -137,12 +136,12 @@ func (s *observerFixture) runSteps(who string, steps []string) {
 			s.actAs(who, words[1], words[2])
 		}
 	}
-	if err := s.Advance(time.Minute); err != nil { // Cards count their followers a little later.
+	if err := s.Advance(time.Minute); err != nil { // Follower counts on cards are updated with a delay.
 		s.T.Fatal(err)
 	}
 }
 
-// exportRows returns the rows in somebody's copy of their data. It finds them as package archive does.
+// exportRows returns the rows of a user's data export, collected as in package export.
 func (s *observerFixture) exportRows(me entity.Caller) (all []string) {
 	out := s.WithView(me, func(v *entity.View) {
 		places, _ := v.RelatedEntities(me.User, nil, 1000)
@@ -160,7 +159,7 @@ func (s *observerFixture) exportRows(me entity.Caller) (all []string) {
 	return all
 }
 
-// exportOnlyDifference returns the first difference between two results of look, if their replies and events are equal.
+// exportOnlyDifference returns the first difference between two results of observe, if only their exported rows differ.
 func exportOnlyDifference(quiet, found []string) string {
 	told := func(lines []string) []string {
 		return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return strings.HasPrefix(line, "row ") })

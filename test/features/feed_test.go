@@ -10,7 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// Many posts have the same millisecond, one place is busy, and long runs of posts are not for the reader.
+// Many posts share a timestamp, one tribe is much busier than the others, and long runs of posts are hidden from the
+// reader.
 func TestFeed_PaginationIsStableDuringWrites(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -85,7 +86,7 @@ func TestFeed_WorksWithinMinimumQueryLimit(t *testing.T) {
 	}
 }
 
-// No moderator can see such posts, or delete them.
+// Moderators cannot see or delete private posts, so a flood of them must not crowd visible posts out of the feed.
 func TestFeed_HiddenFloodDoesNotStarveFeed(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()

@@ -10,7 +10,8 @@ import (
 	"kith/gateway/wire"
 )
 
-// A page has at least one item, and that has the last message twice, each time with its quote.
+// A sync page always has at least one dialog, which contains the last message twice, each time with its quote. The page
+// must fit in a frame even with the largest message.
 func TestFrames_LargestSyncFits(t *testing.T) {
 	t.Parallel()
 	for _, filler := range []string{"\x01", `"`, "\u2028"} {
@@ -19,7 +20,7 @@ func TestFrames_LargestSyncFits(t *testing.T) {
 		eve := caller(1, "eve")
 		req := &pb.SendRequest{ConversationId: s.OpenDirect(alice, eve)}
 		_, token, _ := s.syncAll(alice, "", &pb.SyncRequest{})
-		for n := 24_500; req.Reply == nil; n -= 250 { // The longest one that is accepted.
+		for n := 24_500; req.Reply == nil; n -= 250 { // Find the longest message that is accepted.
 			req.Content = customContent("x", strings.Repeat(filler, n))
 			if sent, refused := s.Try(eve, "Messages.Send", req); refused == nil {
 				req.Reply = &pb.Reply{Seq: sent.(*pb.SendResponse).Seq}

@@ -10,8 +10,8 @@ import (
 	"kith/actors/policy"
 )
 
-// Five devices send a guess each before the first of them has a reply. The last one is right, but
-// three wrong ones are counted before it.
+// Five devices concurrently guess the answer to ann's friend question. The last guess is correct, but three wrong
+// guesses have been counted by then.
 func TestFriends_ConcurrentGuessesAreLimited(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

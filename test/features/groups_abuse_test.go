@@ -16,7 +16,8 @@ func TestGroups_AddsByOneUserAreLimited(t *testing.T) {
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	s.OpenDirect(ann, bob)
 	for range 12 {
-		do[*pb.LeaveResponse](s, ann, "Groups.Leave", &pb.LeaveRequest{ConversationId: s.CreateGroup(ann)}) // Her own do not count.
+		// Leaving her own groups does not count.
+		do[*pb.LeaveResponse](s, ann, "Groups.Leave", &pb.LeaveRequest{ConversationId: s.CreateGroup(ann)})
 		s.createClosedGroup(bob, "ann")
 	}
 	if groups := len(s.dialogs(ann)) - 1; groups != 10 || s.invitations(ann) != 2 {
@@ -196,7 +197,7 @@ func TestGroups_InvitationEndsWithRightToInvite(t *testing.T) {
 	s.Join(bob, club)
 	s.invite(bob, club, "eve")
 	s.restrict(ann, club, bob, pb.Right_INVITE)
-	s.restrict(ann, club, bob) // It does not come back with the right.
+	s.restrict(ann, club, bob) // Restoring the right does not restore the invitation.
 	if n := s.invitations(eve); n > 0 {
 		t.Errorf("she has %d invitations, want none", n)
 	}

@@ -34,8 +34,8 @@ type hostFixture struct {
 	policy *policy.Policy
 
 	mu           sync.Mutex     // guards the fields below
-	joined, left map[uint64]int // number of dialogs that were informed, by conversation
-	// signals that a number has changed; its capacity is 1, because one signal is enough
+	joined, left map[uint64]int // DialogJoined and DialogLeft events, by conversation
+	// news signals that a count has changed. Its capacity is 1, because one pending signal is enough.
 	news chan struct{}
 }
 
@@ -46,7 +46,7 @@ func newHostFixture(t *testing.T) *hostFixture {
 	ctx, cancel := context.WithTimeout(t.Context(), awaitTimeout)
 	t.Cleanup(cancel)
 	pol, _ := policy.Profile("dev")
-	policy.KeyOf("max_acquainted").Set(&pol, *members) // So that one can add all the others.
+	policy.KeyOf("max_acquainted").Set(&pol, *members) // Lets one member add all the others.
 	c := &hostFixture{
 		T: t, ctx: ctx, policy: &pol,
 		joined: map[uint64]int{}, left: map[uint64]int{}, news: make(chan struct{}, 1),
@@ -78,7 +78,7 @@ func newHostFixture(t *testing.T) *hostFixture {
 	return c
 }
 
-// Published counts the dialogs that were informed of a join or a leave.
+// Published counts DialogJoined and DialogLeft events.
 func (c *hostFixture) Published(e *entity.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,10 +96,10 @@ func (c *hostFixture) Published(e *entity.Event) {
 	}
 }
 
-// Released handles the end of a group.
+// Released does nothing.
 func (c *hostFixture) Released() {}
 
-// await waits until many dialogs were informed of something.
+// await waits until a conversation's count in dialogs reaches many.
 func (c *hostFixture) await(dialogs map[uint64]int, conversation uint64, many int) {
 	c.Helper()
 	for {
@@ -119,7 +119,7 @@ func (c *hostFixture) await(dialogs map[uint64]int, conversation uint64, many in
 
 func (c *hostFixture) person(i int) entity.Caller { return caller(c.tenant, fmt.Sprint("person", i)) }
 
-// newCall makes a call; done receives its outcome.
+// newCall builds a call, and fails the test if the request is rejected.
 func (c *hostFixture) newCall(who entity.Caller, method string, req proto.Message) *entity.Call {
 	c.Helper()
 	call, refused := c.reg.NewCall(c.reg.ByName(method), who, req)
@@ -153,10 +153,10 @@ func must[Resp proto.Message](c *hostFixture, who entity.Caller, method string, 
 	return res.Reply.(Resp)
 }
 
-// fill lets people join a group, several at the same time.
+// fill has users join a group concurrently.
 func (c *hostFixture) fill(group uint64, people int) {
 	c.Helper()
-	room := make(chan struct{}, 512) // Fewer calls than may wait for one entity.
+	room := make(chan struct{}, 512) // Stay below the limit on queued calls per entity.
 	for i := 1; i < people; i++ {
 		room <- struct{}{}
 		c.host.Submit(c.newCall(c.person(i), "Groups.Join", &pb.JoinRequest{ConversationId: group}), func(res entity.Result) {
@@ -239,8 +239,7 @@ func (c *hostFixture) verify() {
 	}
 }
 
-// A sendCost is what one message needs: the rows read when none is in memory, the rows written,
-// and the allocations when all rows are in memory.
+// A sendCost is the cost of one message: rows read with a cold cache, rows written, and allocations with a warm cache.
 type sendCost struct {
 	reads, writes int
 	allocs        float64

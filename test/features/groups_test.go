@@ -311,8 +311,7 @@ func TestGroups_AdminInheritsDespiteBlockingFormerFounder(t *testing.T) {
 	do[*pb.LeaveResponse](s, olga, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
 }
 
-// TestGroups_FormerMembersCostNoReads lets more people join and leave a group than the number of rows
-// that a Step may read.
+// TestGroups_FormerMembersCostNoReads gives a group more former members than one step can read rows.
 func TestGroups_FormerMembersCostNoReads(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()

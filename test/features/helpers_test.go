@@ -70,7 +70,7 @@ func (s *server) forwardTo(c entity.Caller, from, to uint64, seqs ...uint64) {
 	do[*pb.ForwardResponse](s, c, "Messages.Forward", &pb.ForwardRequest{ConversationId: from, ToConversationId: to, Seqs: seqs})
 }
 
-// doAsServer makes a call of the server itself, which must succeed.
+// doAsServer makes an internal call that must succeed.
 func doAsServer[Resp proto.Message](s *server, who entity.Caller, req proto.Message) Resp {
 	s.T.Helper()
 	call, refused := s.Registry.NewInternalCall(who, req)
@@ -134,7 +134,7 @@ var moderator = entity.KeyCaller(1, "app", "")
 // ann is the user whom most tests observe.
 const ann = "ann"
 
-// card returns what somebody sees of another person, whom they may know from a conversation.
+// card returns the card of the user of, as c sees it. via is a conversation that they may share.
 func (s *server) card(c, of entity.Caller, via uint64) *pb.PersonItem {
 	s.T.Helper()
 	return do[*pb.GetPeopleResponse](s, c, "People.Get", &pb.GetPeopleRequest{UserIds: []string{of.User}, ConversationId: via}).People[0]
@@ -150,7 +150,7 @@ func (s *server) createChannel(c entity.Caller) uint64 {
 	return do[*pb.CreateChannelResponse](s, c, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
 }
 
-// uploadImage uploads an image.
+// uploadImage uploads an image and returns message content that refers to it.
 func (s *server) uploadImage(c entity.Caller) *pb.Content {
 	s.T.Helper()
 	ref := do[*pb.BeginFileResponse](s, c, "Files.Begin", &pb.BeginFileRequest{Bytes: 1000}).Ref
@@ -164,7 +164,7 @@ func (s *server) createPublicTribe(c entity.Caller) uint64 {
 	return do[*pb.CreateTribeResponse](s, c, "Tribes.Create", &pb.CreateTribeRequest{Name: "choir", Visibility: pb.Conversation_PUBLIC}).ConversationId
 }
 
-// A failingReader is a disk on which the rows of one entity cannot be read for a moment.
+// A failingReader fails reads of one entity's rows, simulating a temporary disk error.
 type failingReader struct {
 	entity.Reader
 	of entity.Ref
@@ -184,7 +184,7 @@ func (h failingReader) Scan(lower, upper []byte, reverse bool, yield func(key, v
 	return h.Reader.Scan(lower, upper, reverse, yield)
 }
 
-// verify reports the problems that the checks of the features find.
+// verify runs the features' consistency checks, and logs and counts the problems in conversations.
 func (s *server) verify(when string) (problems int) {
 	s.T.Helper()
 	_, err := s.Registry.Verify(s.Rows(), func(p entity.Problem) {

@@ -121,7 +121,7 @@ func TestInline_FrequentBots(t *testing.T) {
 	f.send(f.wiki)
 	f.Wait(30 * 24 * time.Hour)
 	f.send(f.gif)
-	wantFrequent(f.gif.User, f.wiki.User) // Two uses beat three older ones.
+	wantFrequent(f.gif.User, f.wiki.User) // Two recent uses outrank three older ones.
 
 	f.want("", f.bob, &pb.SetFrequentRequest{On: false})
 	f.send(f.gif)

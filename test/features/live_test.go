@@ -17,7 +17,7 @@ import (
 	"kith/actors/policy"
 )
 
-// canary is a latitude that nothing else has.
+// canary is a unique latitude that tests can search for.
 const canary = 48.123456789
 
 // A liveSender shares a live location.
@@ -26,7 +26,7 @@ type liveSender struct {
 	who               entity.Caller
 	conversation, seq uint64
 	near              uint32
-	wrote             int // rows, by the last Move
+	wrote             int // rows written by the last Move
 }
 
 func (s *server) consentToLive(who entity.Caller) {
@@ -49,7 +49,7 @@ func (s *server) startLive(who entity.Caller, conversationID uint64) *liveSender
 	}
 }
 
-// moveNorth moves to so many metres north of the canary, and returns the signals.
+// moveNorth moves the sender to the given distance north of the canary latitude, and returns the signals.
 func (w *liveSender) moveNorth(metres float64) []*entity.Event {
 	w.T.Helper()
 	return w.moveTo(&pb.LivePoint{Latitude: canary + metres/111_195, Longitude: 2})
@@ -168,7 +168,7 @@ func TestLive_SurvivesChangesToOtherMembers(t *testing.T) {
 	do[*pb.LeaveResponse](s, caller(1, "bob"), "Groups.Leave", &pb.LeaveRequest{ConversationId: conversationID})
 	do[*pb.RevokeResponse](s, ann, "Messages.Revoke", &pb.RevokeRequest{ConversationId: conversationID, Seq: s.Send(ann, conversationID, "oops")})
 	s.DeleteAccount(caller(1, "cat"))
-	s.joinAll(conversationID, "bob")        // Who was away is new.
+	s.joinAll(conversationID, "bob")        // A returning member counts as a new member.
 	if err := s.RerunTimers(); err != nil { // Every timer runs early.
 		t.Fatal(err)
 	}
@@ -191,10 +191,10 @@ func TestLive_ProximityAlertFiresOnce(t *testing.T) {
 		told   bool
 	}{
 		{0, ann, 0, false}, {0, bob, 1000, false}, {0, bob, 201, false}, {0, bob, 199, true}, {0, ann, 0, false},
-		{2 * time.Minute, bob, 240, false}, {0, bob, 190, false}, // A fix jumps at the border.
+		{2 * time.Minute, bob, 240, false}, {0, bob, 190, false}, // GPS jitter around the alert distance.
 		{0, bob, 600, false}, {0, ann, 600, false}, // They drive together.
-		{2 * time.Minute, ann, 0, false}, {0, ann, 500, true}, // They have parted, and the one who has asked comes back.
-		{2 * time.Minute, bob, 5000, false}, {4 * time.Minute, bob, 500, false}, // Her point is old.
+		{2 * time.Minute, ann, 0, false}, {0, ann, 500, true}, // They separate, and ann returns.
+		{2 * time.Minute, bob, 5000, false}, {4 * time.Minute, bob, 500, false}, // Ann's location is stale.
 		{0, ann, 500, true},
 	} {
 		s.Wait(step.after)
@@ -216,9 +216,10 @@ func TestLive_NewDistanceDoesNotRepeatAlert(t *testing.T) {
 		metres float64
 		told   bool
 	}{
-		{1000, 800, true}, {1001, 800, false}, {0, 800, false}, {1000, 800, false}, {1, 800, false}, {1000, 800, false}, // Nobody moves.
-		{100, 400, false}, {100, 90, true}, // He comes as near as he has now asked for.
-		{5000, 2000, false}, {100, 2000, false}, {100, 90, true}, // They have parted.
+		// Only the alert distance changes.
+		{1000, 800, true}, {1001, 800, false}, {0, 800, false}, {1000, 800, false}, {1, 800, false}, {1000, 800, false},
+		{100, 400, false}, {100, 90, true}, // Bob comes within his new alert distance.
+		{5000, 2000, false}, {100, 2000, false}, {100, 90, true}, // They separate and meet again.
 	} {
 		s.Wait(2 * time.Minute)
 		signals := ann.moveNorth(0)
@@ -262,7 +263,8 @@ func TestLive_SenderLearnsOnlyOwnExclusions(t *testing.T) {
 	}
 }
 
-// Somebody who gets no point could find it by alerts, or by how long a Move takes that has something to store.
+// A user who cannot see a live location must not be able to infer it from proximity alerts, or from the latency of a
+// Move that writes rows.
 func TestLive_AlertsRevealNothingToExcludedUser(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"blocked", "late"} {
@@ -325,15 +327,17 @@ func TestLive_LocationsAreLimited(t *testing.T) {
 		}
 	}
 	refuses(caller(1, "guest19"), conversationID, "at most 20 members of a chat can share their live location at once")
-	s.SetLimit("step_reads", 2000)                                                               // The least that a policy may have.
-	if got := len(s.startLive(ann, conversationID).moveNorth(0)[0].Audience.Users); got != 200 { // Hers takes the place of her own.
+	s.SetLimit("step_reads", 2000) // The minimum.
+	// Replaces ann's earlier share.
+	if got := len(s.startLive(ann, conversationID).moveNorth(0)[0].Audience.Users); got != 200 {
 		t.Errorf("a point goes to %d members, want 200", got)
 	}
 	s.joinAll(conversationID, "another")
 	refuses(ann, conversationID, "this group is too large for live location sharing")
 }
 
-// Otherwise their apps would take it for ended, and offer no way to stop it.
+// Live.List still returns a share whose sender deleted the message only for themselves. Otherwise the sender's app
+// would treat the share as ended, and offer no way to stop it.
 func TestLive_SenderFindsLocallyDeletedLocation(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -357,7 +361,7 @@ func TestLive_EarlyMoveIsIgnored(t *testing.T) {
 	conversationID := c.createGroup("walk", 2)
 	must[*pb.GiveConsentResponse](c, ann, "Consents.Give", &pb.GiveConsentRequest{Purpose: "live_location", Version: 1})
 	seq := must[*pb.StartLiveResponse](c, ann, "Live.Start", &pb.StartLiveRequest{ConversationId: conversationID, Seconds: 60}).Seq
-	for near := range uint32(3) { // Each would be stored.
+	for near := range uint32(3) { // An accepted Move would store its new NearM.
 		must[*pb.MoveLiveResponse](c, ann, "Live.Move", &pb.MoveLiveRequest{ConversationId: conversationID, Seq: seq, Point: &pb.LivePoint{}, NearM: 1 + near})
 	}
 	if got := must[*pb.ListLiveResponse](c, ann, "Live.List", &pb.ListLiveRequest{ConversationId: conversationID}).Live[0].NearM; got != 1 {

@@ -30,7 +30,7 @@ func (o *meetupFixture) attend(who entity.Caller, date, guests uint32) (*pb.Atte
 	return resp.GetMine(), refused
 }
 
-// address returns the one that somebody can read, if they can read the meetup.
+// address returns the meetup's address as a user sees it, or "" if it is hidden from them.
 func (o *meetupFixture) address(who entity.Caller) string {
 	reply, _ := o.Try(who, "Meetups.Get", &pb.GetMeetupRequest{ConversationId: o.tribe, Seq: o.seq})
 	resp, _ := reply.(*pb.GetMeetupResponse)
@@ -252,7 +252,8 @@ func TestMeetups_BanningModeratorLearnsOfLostSeat(t *testing.T) {
 	}
 }
 
-// newFullMeetupFixture returns a tribe in which the second person, an admin, organises all that it can have, and has seats on 120 dates for which the third waits.
+// newFullMeetupFixture returns a tribe with the maximum number of meetups, organized by the second user, an admin. That
+// user has seats on 120 dates, for which the third user is on the waiting list.
 func newFullMeetupFixture(t *testing.T) *meetupFixture {
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, 3)}
 	o.SetLimits(minimumLimits)

@@ -53,7 +53,7 @@ func (o *meetupFixture) get(who entity.Caller) *pb.MeetupItem {
 	return do[*pb.GetMeetupResponse](o.server, who, "Meetups.Get", &pb.GetMeetupRequest{ConversationId: o.tribe, Seq: o.seq}).Meetup
 }
 
-// countNotified counts the people whose latest notice has a reason.
+// countNotified counts the users whose latest notice has the given reason.
 func (o *meetupFixture) countNotified(why pb.PostNotice_Why) (n int) {
 	for _, p := range o.people {
 		if all := do[*pb.ActivityResponse](o.server, p, "Notices.List", &pb.ActivityRequest{}).Notices; len(all) > 0 && all[0].Why == why {
@@ -93,7 +93,7 @@ func TestMeetups_LargeWaitlistIsProcessedInPages(t *testing.T) {
 	}
 }
 
-// The tells of a tribe wait in one line, with those of its bans and erasures.
+// All tells of a tribe share one queue, so a flood of rescheduling notices would delay bans and erasures.
 func TestMeetups_RepeatedReschedulingNotifiesOnce(t *testing.T) {
 	t.Parallel()
 	o := newMeetupFixture(t, 200, &pb.CreateMeetupRequest{})
@@ -150,7 +150,7 @@ func TestMeetups_ErasureFreesSeatAndDeletesAddress(t *testing.T) {
 	}
 }
 
-// Somebody who has answered for as many dates as they can must still be able to leave, or be banned.
+// Leaving and banning must still work for a member who has the maximum number of RSVPs.
 func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
 	t.Parallel()
 	long := &pb.CreateMeetupRequest{Description: strings.Repeat("\"🛶", 500), Address: strings.Repeat("🛶", 300), Seats: 1, Recurrence: "FREQ=DAILY;COUNT=53"}
@@ -246,7 +246,8 @@ func TestMeetups_NewMemberDoesNotSeePrivateAttendee(t *testing.T) {
 	}
 }
 
-// Anybody who has its address can ask for it many times at once, and not read the answers.
+// A calendar must stay small, because any client with its URL can send many concurrent requests and never read the
+// responses.
 func TestMeetups_CalendarSizeIsBounded(t *testing.T) {
 	t.Parallel()
 	long := &pb.CreateMeetupRequest{Description: strings.Repeat("🛶", 1000), Address: strings.Repeat("🛶", 300), Recurrence: "FREQ=DAILY;COUNT=53"}

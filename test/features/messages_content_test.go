@@ -16,9 +16,8 @@ import (
 	"kith/actors/sim"
 )
 
-// gamesFeature declares two types of content. Clients can send "dice" with the value 6. Only the
-// feature sends "prize": the announcement of a group makes it send one, with the type and the
-// value in the announcement.
+// gamesFeature declares two content types. Clients can send "dice" with the value 6. Only the feature can send "prize",
+// which it does when a group's announcement changes.
 var gamesFeature = entity.Feature{Name: "games", Parts: []entity.Part{
 	conversation.Content("prize", conversation.ContentRules{}),
 	conversation.Content("dice", conversation.ContentRules{
@@ -51,8 +50,7 @@ func markedContent(name, value string) *pb.Content {
 	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "x", Entities: []*pb.TextEntity{{Type: name, Length: 1, Value: value}}}}}
 }
 
-// TestMessages_CustomContentIsValidatedEverywhere sends content with every method that clients can send
-// content with.
+// TestMessages_CustomContentIsValidatedEverywhere tries every public method that accepts content.
 func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
 	t.Parallel()
 	c := newUnreadFixture(t, 1, slices.Concat(feature.All, []entity.Feature{gamesFeature})...)
@@ -79,14 +77,14 @@ func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
 		"Timers.ChangeScheduled": func(c *pb.Content) proto.Message {
 			return &pb.ChangeScheduledRequest{ConversationId: team, Id: waiting.Id, Content: c}
 		},
-		"Albums.Add": func(*pb.Content) proto.Message { return nil }, // It discards the entities of captions.
+		"Albums.Add": func(*pb.Content) proto.Message { return nil }, // Albums.Add discards the entities of captions.
 		"Rooms.Send": func(c *pb.Content) proto.Message { return &pb.SendToRoomRequest{ConversationId: room, Content: c} },
 		"Reports.Send": func(c *pb.Content) proto.Message {
 			return &pb.SendReportRequest{ConversationId: room, UserId: reported.User, Reason: pb.Case_SPAM, RoomMessage: c}
 		},
 		"Dialogs.SetDraft": func(c *pb.Content) proto.Message {
 			if c.GetText() == nil {
-				return nil // A draft is a text.
+				return nil // Drafts hold only text.
 			}
 			return &pb.SetDraftRequest{ConversationId: team, Text: c.GetText().Text, Entities: c.GetText().Entities}
 		},
@@ -135,14 +133,14 @@ func hasFieldOfType(in, what protoreflect.MessageDescriptor, above []protoreflec
 	return false
 }
 
-// What only a feature sends cannot be edited. If it is a text, its copies are plain texts;
-// otherwise it cannot be forwarded.
+// Content that only a feature can send cannot be edited. Such a text is forwarded as plain text, and other such content
+// cannot be forwarded.
 func TestMessages_FeatureContentIsImmutable(t *testing.T) {
 	t.Parallel()
 	c := newUnreadFixture(t, 1, slices.Concat(feature.All, []entity.Feature{gamesFeature})...)
 	who := c.members[0]
 	text := "a cake"
-	custom := c.Send(who, c.team, "hello") + 2 // After the event of the change.
+	custom := c.Send(who, c.team, "hello") + 2 // Skips the GroupChanged event.
 	marked := custom + 1
 	do[*pb.ChangeGroupResponse](c.server, who, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: c.team, Announcement: &text})
 	for _, seq := range []uint64{custom, marked} {

@@ -63,7 +63,7 @@ func TestMessages_FormerMemberRevokesOwnWithCopies(t *testing.T) {
 			if rows := s.CountRowsWith("tulips"); rows > 0 {
 				t.Errorf("%d rows have the message, and cat reads %q", rows, s.texts(cat, chat))
 			}
-			for _, seq := range []uint64{old, other} { // Only an admin could.
+			for _, seq := range []uint64{old, other} { // Only a current admin can revoke these messages.
 				if _, err := s.Try(bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: team, Seq: seq}); err == nil {
 					t.Errorf("bob has revoked message %d", seq)
 				}

@@ -12,8 +12,8 @@ import (
 // holeType is the number of Hole (actors/pb/kernel.proto).
 const holeType = 1
 
-// A search by date must find the same message as a walk through all messages that a person may
-// see, even if a part of the log was deleted, hidden or is not visible to them.
+// A search by date must find the same message as a linear scan of the user's visible messages, even if parts of the log
+// are deleted or hidden.
 func TestMessages_DateFindsFirstVisibleMessage(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

@@ -27,7 +27,7 @@ func TestModeration_AuthorLearnsOfRemoval(t *testing.T) {
 	revoke := func(who entity.Caller, in, seq uint64) {
 		do[*pb.RevokeResponse](d.server, who, "Messages.Revoke", &pb.RevokeRequest{ConversationId: in, Seq: seq})
 	}
-	revoke(author, thread, d.Send(guest, thread, "one")) // No moderator.
+	revoke(author, thread, d.Send(guest, thread, "one")) // The post's author is not a moderator.
 	revoke(owner, thread, d.Send(guest, thread, "two"))
 	_, err := d.Try(author, "Messages.Revoke", &pb.RevokeRequest{
 		ConversationId: thread,

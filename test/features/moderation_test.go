@@ -263,7 +263,7 @@ func TestModeration_BlockedStrangerCannotWriteInReports(t *testing.T) {
 	eve := d.SignUp("eve")
 	post := d.postFor(bob, pb.TextContent("hello"), pb.Readers_PUBLIC)
 	d.Block(ann, ex)
-	d.Block(ann, cat) // If the text of a member were dropped, blocks would find out who has reported.
+	d.Block(ann, cat) // A member's text is kept, or ann could identify reporters by blocking members.
 	for _, c := range []entity.Caller{cat, ex, eve} {
 		do[*pb.SendReportResponse](d.server, c, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: post, Reason: pb.Case_SPAM, Text: c.User})
 	}
@@ -311,13 +311,12 @@ func TestModeration_MildReportsDoNotDisplaceSevereOne(t *testing.T) {
 	}
 }
 
-// Otherwise a block would be a test of who has reported or requested a removal.
 func TestModeration_VisitorsReportDoesNotSilenceMembers(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	owner := g.people[0]
 	post := g.postFor(g.people[1], pb.TextContent("rude"), pb.Readers_PUBLIC)
-	for i := range 30 { // More than a case stores.
+	for i := range 30 { // More reports than a case stores.
 		g.sendReport(g.SignUp(fmt.Sprint("visitor", i)), &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
 	}
 	g.sendReport(g.people[2], &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
@@ -326,6 +325,7 @@ func TestModeration_VisitorsReportDoesNotSilenceMembers(t *testing.T) {
 	}
 }
 
+// If notices depended on blocks, a moderator could use a block to identify the sender of a report or removal request.
 func TestModeration_NoticesDoNotDependOnBlocks(t *testing.T) {
 	t.Parallel()
 	noticed := func(blocks bool) (why []pb.PostNotice_Why) {

@@ -37,7 +37,8 @@ func TestNearby_WorksAtGridIrregularities(t *testing.T) {
 	}
 }
 
-// Such a phone neither puts off its tick nor brings it forward, and leaves no rows behind.
+// A user's public area changes only at scheduled ticks. Frequent moves must not delay or advance a tick, or leave extra
+// rows.
 func TestNearby_FrequentMovesShowOnlyAtTicks(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -47,7 +48,7 @@ func TestNearby_FrequentMovesShowOnlyAtTicks(t *testing.T) {
 		_ = s.Rows().Scan(nil, nil, false, func(_, _ []byte) bool {
 			n++
 			return true
-		}) // A model does not fail.
+		}) // In-memory scans never fail.
 		return n
 	}
 	s.showNearby(ann, here.String(), 0)

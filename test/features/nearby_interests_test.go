@@ -121,14 +121,15 @@ func TestNearby_DeletedInterestIsInNoRow(t *testing.T) {
 	}
 }
 
-// A reply that is kept for retries could have the tags, and they could be guessed from the hash of the request.
+// Deleted interests must leave no trace. A reply cached for retries could contain the tags, and a stored request hash
+// would allow guessing them.
 func TestNearby_NoRowDependsOnDeletedInterests(t *testing.T) {
 	t.Parallel()
 	rowsAfter := func(tag string) (rows []string) {
 		s := newServer(t)
 		s.setInterests(ann, tag)
 		s.setInterests(ann)
-		_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // A model does not fail.
+		_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // In-memory scans never fail.
 			rows = append(rows, fmt.Sprintf("%x %x", key, val))
 			return true
 		})
@@ -139,7 +140,7 @@ func TestNearby_NoRowDependsOnDeletedInterests(t *testing.T) {
 	}
 }
 
-// Otherwise a client that saves the same tags again would use up the day's guesses.
+// If normalizing changed a tag again, a client that saves the same tags twice would use up the daily limit on new tags.
 func TestNearby_TagNormalisationIsIdempotent(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

@@ -45,8 +45,8 @@ func withAndWithout(t *testing.T, id mutant.ID, attack func(*testing.T, mutant.I
 	})
 }
 
-// spyOn returns all that an attacker gets, who has accounts all around a place and asks with them each minute,
-// while somebody goes where they go.
+// spyOn returns the replies to an attacker who has accounts all around a point and queries from each every minute.
+// target gives the victim's location at each minute.
 func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target func(minute int) geo.Point) (answers []string) {
 	s := newServer(t)
 	reach := 1
@@ -61,7 +61,7 @@ func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target fun
 			s.showNearby(spies[len(spies)-1], cellAt(geo.Point{Lat: around.Lat + float64(i)*.012, Lng: around.Lng + float64(j)*.025}), 600)
 		}
 	}
-	for i, spy := range spies { // Some ask without interests.
+	for i, spy := range spies { // Some accounts have no interests.
 		s.setInterests(spy, []string{"chess", "go"}[:i%3]...)
 	}
 	s.setInterests("target", "chess", "tea")
@@ -83,7 +83,7 @@ func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target fun
 
 func TestNearby_AttackFindsNoPositionWithinArea(t *testing.T) {
 	t.Parallel()
-	south := geo.Point{Lat: 69.633, Lng: 18.91} // Far north, in an area that has lost some of its parts to a town.
+	south := geo.Point{Lat: 69.633, Lng: 18.91} // Far north, in an area from which a town's cells are excluded.
 	area := geo.World().PublicArea(geo.At(south, geo.Finest))
 	var inside []geo.Point
 	for i := range 25 * 25 {
@@ -115,7 +115,7 @@ func TestNearby_AttackFindsNoPositionWithinArea(t *testing.T) {
 func TestNearby_AttackFindsNoMinuteOfCrossing(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	const minutes, ticks = 31, 3 // So many of them end the minutes that are tried, or lie between.
+	const minutes, ticks = 31, 3 // ticks is the number of area updates that cover these minutes.
 	beyond := geo.Point{Lat: 48.861, Lng: 2.352}
 	step := 6
 	if *longAttack {
@@ -140,7 +140,8 @@ func TestNearby_AttackFindsNoMinuteOfCrossing(t *testing.T) {
 	})
 }
 
-// A timer can be late. If the next move then took the place of the one that is due, others would see that minute.
+// The timer that publishes a move can be late. A newer move must not replace the overdue one, or other users would
+// learn the minute in which the newer move happened.
 func TestNearby_DueMoveSurvivesNextMove(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -188,7 +189,7 @@ func TestNearby_FindMatchesFullScan(t *testing.T) {
 		want := map[string]uint32{}
 		s.Wait(0)
 		reply, _ := s.Try(caller(1, me), "Nearby.Find", &pb.FindNearbyRequest{})
-		if where[me] == 0 || !maps.Equal(where, scan()) { // Each call takes a second, and somebody's tick was among them.
+		if where[me] == 0 || !maps.Equal(where, scan()) { // Calls advance the clock, so an area may have just changed.
 			continue
 		}
 		for _, p := range reply.(*pb.FindNearbyResponse).People {
@@ -252,7 +253,7 @@ func TestNearby_PagesListVisibleUsersOnce(t *testing.T) {
 	}
 }
 
-// What is in no row leaves the files with the next purge: see TestNearby_HidingLeavesNoResidue.
+// This test checks only rows. The next purge removes deleted rows from the files: see TestNearby_HidingLeavesNoResidue.
 func TestNearby_NoRowKeepsPastLocation(t *testing.T) {
 	t.Parallel()
 	cells := []geo.Area{geo.At(louvre, geo.Finest), geo.At(geo.Point{Lat: 41.378, Lng: 2.192}, geo.Finest)}
@@ -265,7 +266,7 @@ func TestNearby_NoRowKeepsPastLocation(t *testing.T) {
 			s := newServer(t)
 			knows := func(a geo.Area) (found bool) {
 				district := binary.BigEndian.AppendUint64(nil, a.District())
-				_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // A model does not fail.
+				_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // In-memory scans never fail.
 					found = bytes.Contains(key, district) || bytes.Contains(val, []byte(a.String())) ||
 						bytes.Contains(val, binary.LittleEndian.AppendUint64(nil, uint64(a)))
 					return !found

@@ -10,7 +10,7 @@ import (
 	"kith/actors/sim"
 )
 
-// These tests follow notices from what causes them to the phone of bob.
+// These tests follow each notice from its cause to the push notification on bob's phone.
 
 const mentioned, moved = "Paddlers|You were mentioned", "Paddlers|Event time or location changed"
 
@@ -303,7 +303,8 @@ func TestNotices_BlockDropsThrottledRescheduling(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	tribe, seq := p.createMutedMeetup()
-	p.run("ann", "Groups.SetRole", `conversation_id: %d user_id: "bob" role: ADMIN`, tribe) // So he still reads its post.
+	// An admin can read the post despite a block.
+	p.run("ann", "Groups.SetRole", `conversation_id: %d user_id: "bob" role: ADMIN`, tribe)
 	p.reschedule(tribe, seq, 10)
 	p.want("moved", moved)
 	p.reschedule(tribe, seq, 11)
@@ -393,7 +394,7 @@ func TestNotices_JoinNoticeIsDeletedWithLastRequest(t *testing.T) {
 	}
 }
 
-// Its ring counts until they look, so there has to be something to look at.
+// A notice's push counts as unread until the user views it, so the notice must remain after the request is withdrawn.
 func TestNotices_WithdrawnRequestKeepsNotice(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)

@@ -16,7 +16,7 @@ func TestPages_FormerFollowerReadsAsStranger(t *testing.T) {
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	page := do[*pb.OpenPageResponse](s, ann, "Pages.Open", &pb.OpenPageRequest{}).ConversationId
 	s.follow(bob, "ann")
-	_, _ = s.Try(ann, "Pages.Accept", &pb.AcceptFollowerRequest{UserId: "bob"}) // Not every page asks.
+	_, _ = s.Try(ann, "Pages.Accept", &pb.AcceptFollowerRequest{UserId: "bob"}) // Fails if the page needs no approval.
 	s.Send(ann, page, "canary for followers")
 	diary := s.Send(ann, page, "canary for nobody")
 	address := func(kind pb.Readers_Kind) {

@@ -19,8 +19,8 @@ const (
 	near       = "ann friend contact"
 )
 
-// cardFields has every field of ann's card: its value, and who gets it while she has chosen no rules, as an
-// adult and as a minor. For all others it is empty. The observers are those of allfeatures_observers_test.go.
+// cardFields lists every field of ann's card, with its value and the observers who see it under the default privacy
+// rules for an adult and for a minor. Other observers get an empty field. See allfeatures_observers_test.go.
 var cardFields = map[string]struct{ value, adult, minor string }{
 	"user_id":      {"ann", everybody, everybody},
 	"first_name":   {"Ann", everybody, everybody},
@@ -42,7 +42,7 @@ var cardFields = map[string]struct{ value, adult, minor string }{
 	"presence.status":    {"at sea", "ann direct member friend", "ann friend"},
 	"presence.roughly":   {"1", "contact asker stranger former follower blocked", "direct member contact asker stranger former follower blocked"},
 
-	// Nobody has named, blocked or marked her, she has not gone, and she is no assistant.
+	// No observer has named, blocked or marked ann. Her account exists, and she is not an assistant.
 	"contact_name.first_name": {}, "contact_name.last_name": {}, "blocked": {}, "mark": {}, "gone": {}, "assistant": {},
 }
 
@@ -54,7 +54,7 @@ func TestPeople_CardFieldVisibility(t *testing.T) {
 		s.act("Presence.SetStatus", `status: "at sea"`)
 		if minor {
 			s.act("Ages.Declare", `birth_date: "2011-06-01"`)
-			s.follow(caller(1, "friend"), ann) // Instead of the stranger, whom a minor loses.
+			s.follow(caller(1, "friend"), ann) // Replaces the follower that she loses as a minor.
 		}
 		s.WaitAndSettle(time.Minute)
 		for _, who := range append([]string{ann}, observers...) {
@@ -76,7 +76,7 @@ func TestPeople_CardFieldVisibility(t *testing.T) {
 	}
 }
 
-// walkFields yields all fields that a message can have, with "" for those that it has not.
+// walkFields yields every field of a message recursively, with "" for unset fields.
 func walkFields(prefix string, m protoreflect.Message, yield func(field, value string)) {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {

@@ -116,7 +116,7 @@ func TestPersonNotices_ContactJoinedOnlyIfDiscoverable(t *testing.T) {
 			p.run("bob", "Devices.Connect", "")
 		}
 		p.importNumbers("bob", zoesNumber, 1)
-		p.WaitAndSettle(13 * time.Hour) // The first retry finds nobody, and bob stays offline.
+		p.WaitAndSettle(13 * time.Hour) // The first retry finds no user, and bob stays offline.
 		p.signIn(caller(1, "zoe"), zoesNumber)
 		if state != "hidden" {
 			p.run("zoe", "Privacy.Set", "act: FIND_BY_NUMBER audience: EVERYBODY")

@@ -21,7 +21,7 @@ func (s *server) putPlace(who string, id uint64, at geo.Point, until int64) {
 	do[*pb.PutPlaceResponse](s, caller(1, who), "Places.Put", &pb.PutPlaceRequest{ConversationId: id, Latitude: at.Lat, Longitude: at.Lng, Until: until})
 }
 
-// placesAround returns all pages of the district of a point.
+// placesAround returns all places in the district that contains a point.
 func (s *server) placesAround(at geo.Point, limit uint32) (all []*pb.Place) {
 	s.T.Helper()
 	for req := (&pb.AroundPlacesRequest{District: geo.At(at, geo.Coarsest).District(), Limit: limit}); ; {
@@ -79,7 +79,7 @@ func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
 				do[*pb.SetRoleResponse](s, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: ann, Role: pb.Role_ADMIN})
 				s.putPlace(ann, id, louvre, s.Now().Add(time.Hour).UnixMilli())
 				rows := func() (tables []string) {
-					_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
+					_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // In-memory scans never fail.
 						if table, _ := s.Registry.TableOf(key); strings.Contains(table, "Place") {
 							tables = append(tables, table)
 						}
@@ -161,7 +161,8 @@ func TestPlaces_FoundAtPolesAndDateLine(t *testing.T) {
 	t.Parallel()
 	for at, from := range map[geo.Point]geo.Point{
 		{Lat: 90, Lng: 10}: {Lat: 90, Lng: -170}, {Lat: -90}: {Lat: -90, Lng: 99}, {Lat: -16.8, Lng: 180}: {Lat: -16.8, Lng: -180},
-		{Lat: 51.4779, Lng: -1e-9}: {Lat: 51.4779}, {Lat: 64.7, Lng: 10.5362}: {Lat: 64.7, Lng: 10.5362}, // The last is in a pentagon.
+		// The last point is in a pentagonal H3 cell.
+		{Lat: 51.4779, Lng: -1e-9}: {Lat: 51.4779}, {Lat: 64.7, Lng: 10.5362}: {Lat: 64.7, Lng: 10.5362},
 	} {
 		s := newServer(t)
 		s.putPlace(ann, s.groupForMap(caller(1, ann)), at, 0)

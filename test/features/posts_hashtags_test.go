@@ -35,7 +35,8 @@ func (d *tribeFixture) hashtagPages(who entity.Caller, hashtag string) (pages []
 	return pages
 }
 
-// Eve fills the list of a hashtag with posts of a second account, which she may not read either.
+// Eve pads a hashtag's list with a second account's private posts. The cursors that she gets must not reveal whether
+// ann's private post has that hashtag.
 func TestPosts_CursorRevealsNoHiddenHashtag(t *testing.T) {
 	t.Parallel()
 	pages := func(secret string) string {
@@ -79,7 +80,8 @@ func TestPosts_HashtagAlbumAndFileListsSpanLongLog(t *testing.T) {
 	}
 }
 
-// Each of a hundred marks may cover the whole text, and one letter can become eighteen when it is normalised.
+// Hashtags need a length limit: each of 100 text entities can cover the whole text, and normalization can expand one
+// character to 18.
 func TestPosts_LongHashtagIsTruncated(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 1)

@@ -36,7 +36,7 @@ func textWithEntity(text, kind, value string) *pb.Content {
 	return content
 }
 
-// Such a post and its comments would be a direct conversation that no moderator sees.
+// A post addressed to a minor, with its comments, would act as a direct conversation that moderators cannot see.
 func TestPosts_StrangerCannotChooseMinorAsReader(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 4)
@@ -230,7 +230,7 @@ func TestPosts_RestrictedPostDoesNotReorderDialogs(t *testing.T) {
 	}
 }
 
-// Eve fills the lists with albums and images of a second account, which she may not read either.
+// A second account fills the lists with private albums and images. The cursors that eve gets must not reveal them.
 func TestPosts_CursorRevealsNoHiddenPostType(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
@@ -254,7 +254,7 @@ func TestPosts_CursorRevealsNoHiddenPostType(t *testing.T) {
 	}
 }
 
-// With one follower, it would be a private chat.
+// If the minor were the only follower, a post for followers would act as a private chat.
 func TestPosts_MinorReadsFollowerPostsOnlyFromFriends(t *testing.T) {
 	t.Parallel()
 	s := newServerWithAges(t)

@@ -13,7 +13,8 @@ import (
 	"kith/gateway/wire"
 )
 
-// A tribeFixture is a public tribe with one post, and the thread under it. The first person owns the tribe and has written the post.
+// A tribeFixture is a public tribe with one post, and the thread under it. The first person owns the tribe and has
+// written the post.
 type tribeFixture struct {
 	*server
 	people              []entity.Caller

@@ -11,7 +11,7 @@ import (
 	"kith/actors/policy"
 )
 
-// What somebody can do to a person who does not want it.
+// These tests check the limits on unwanted contact between users.
 
 func TestPrivacy_OpeningChatMakesNoAcquaintance(t *testing.T) {
 	t.Parallel()
@@ -68,7 +68,8 @@ func TestPrivacy_FollowAndMessageRequestsShareQuota(t *testing.T) {
 	s.SignUp("ann")
 	s.SignUp("bob")
 	do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"})
-	for _, id := range []string{"ann", "ann", "blocker", "ann", "star"} { // Neither a repeat nor an open page is a request.
+	// Repeats and open pages do not use the quota.
+	for _, id := range []string{"ann", "ann", "blocker", "ann", "star"} {
 		s.follow(eve, id)
 	}
 	_, follows := s.Try(eve, "Pages.Follow", &pb.FollowRequest{UserId: "bob"})

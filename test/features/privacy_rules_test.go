@@ -46,7 +46,7 @@ func TestPrivacy_CostIsIndependentOfExceptions(t *testing.T) {
 	s := newServer(t)
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("max_privacy_exceptions").Set(&pol, most)
-	entity.StepReads.Set(&pol, 2000) // The least, so nothing may read all of them.
+	entity.StepReads.Set(&pol, 2000) // The minimum, so a step that reads all exceptions fails.
 	s.SetPolicy(pol)
 	ann := s.SignUp("ann")
 	first := s.SignUp("p0")

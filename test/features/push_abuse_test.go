@@ -8,9 +8,10 @@ import (
 	"kith/actors/pb"
 )
 
-// What is done without a name, or must be known whoever has done it, is no way to ring a phone all night.
+// These tests check that anonymous or mandatory notifications cannot be used to ring a user's phone all night.
 
-// countPushesOvernight calls pester every five minutes for eight hours, and returns how often the phone of bob has rung.
+// countPushesOvernight calls pester every five minutes for eight hours, and returns how often the phone of bob has
+// rung.
 func (p *pushFixture) countPushesOvernight(pester func(i int)) int {
 	p.deliverAll()
 	p.rung = 0
@@ -266,7 +267,7 @@ func TestPush_WithdrawnInvitationsAreLimitedAcrossAccounts(t *testing.T) {
 		t.Errorf("it rings %d times, want twice for each", rings)
 	}
 	p.SignUp("dan")
-	for n := range 3 { // They cannot have somebody else charged, who withdraws nothing.
+	for n := range 3 { // Cat's repeated invitations must not count against dan, who withdraws none.
 		p.WaitAndSettle(2 * time.Hour)
 		group := p.run("dan", "Groups.Create",
 			`request_id: "g%d" name: "Club" join_rule: OPEN permissions {invite: MEMBER}`,

@@ -40,7 +40,7 @@ func TestPush_RetriesForOneDay(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	p.say("ann", p.direct, "hello")
-	p.dueDevices() // And the server crashes.
+	p.dueDevices() // Simulates a crash before delivery.
 	p.moveTime(time.Minute)
 	p.want("after a crash", "Ann Lee|hello")
 

@@ -19,15 +19,15 @@ import (
 // A pushFixture is a server on which bob has a phone with a token. It makes the calls that internal/service/push makes.
 type pushFixture struct {
 	*server
-	direct, group uint64 // of ann and bob; cat is in the group, too
+	direct, group uint64 // both have ann and bob; the group also has cat
 
 	news    map[uint64]*pb.PushLogRange // by conversation
-	due     []uint64                    // users
+	due     []uint64                    // users with pending pushes
 	outcome pb.RecordPushResultRequest_Outcome
 	slowed  uint32
 	rules   policy.Policy
 	rung    int             // notifications with a sound
-	tags    map[string]bool // of all notifications
+	tags    map[string]bool // tags of all notifications
 }
 
 func newPushFixture(t *testing.T, pol ...any) *pushFixture {
@@ -123,7 +123,7 @@ func (p *pushFixture) onEvent(e *entity.Event) {
 	news.Through = e.Seq
 }
 
-// dueDevices is a round of the gateway. It returns the devices for which something is due, as "user/device".
+// dueDevices runs one round of the push service. It returns the devices with pending pushes, as "user/device".
 func (p *pushFixture) dueDevices() (devices []string) {
 	p.T.Helper()
 	add := func(user string, due []*pb.PushTarget) {
@@ -154,7 +154,7 @@ func (p *pushFixture) dueDevices() (devices []string) {
 	return devices
 }
 
-// deliver sends what is due for devices, and describes it.
+// deliver sends the devices' pending pushes, and returns a description of each.
 func (p *pushFixture) deliver(devices []string) (all []string) {
 	p.T.Helper()
 	for _, who := range devices {
@@ -185,7 +185,7 @@ func (p *pushFixture) deliver(devices []string) (all []string) {
 	return all
 }
 
-// deliverAll sends all that is due.
+// deliverAll sends all pending pushes.
 func (p *pushFixture) deliverAll() { p.deliver(p.dueDevices()) }
 
 func (p *pushFixture) wantSent(when string, devices []string, want ...string) {
@@ -220,7 +220,7 @@ func TestPush_PreviewFollowsSetting(t *testing.T) {
 	p.want("only the sender", "Garden|Mum: New message", "Mum|New message")
 	p.run("bob", "Push.SetSettings", "settings {preview: NOTHING}")
 	p.say("ann", p.group, "secret")
-	p.want("nothing", blanked, "|New message") // The first has named his mother.
+	p.want("nothing", blanked, "|New message") // An earlier notification that named the sender is blanked.
 	p.run("bob", "Push.SetSettings", "")
 	p.run("bob", "Modes.SetDiscreet", "conversation_id: %d on: true", p.direct)
 	p.say("ann", p.direct, "secret")
@@ -294,7 +294,7 @@ func TestPush_IgnoresStrangersAndBlockedUsers(t *testing.T) {
 	p.want("somebody else, before the one who is blocked", "Garden|cat: tulips")
 }
 
-// Between the round and the provider's room anything can happen.
+// A push may have to wait for the provider, so it must reflect any changes made after it was queued.
 func TestPush_ComposedAtSendTime(t *testing.T) {
 	t.Parallel()
 	for what, between := range map[string]func(p *pushFixture, seq uint64){
@@ -563,7 +563,7 @@ func TestPush_StoresNoPlainTokenAndNothingAfterErasure(t *testing.T) {
 	}
 }
 
-// createJoinedTribe returns one that ann has founded and bob has joined.
+// createJoinedTribe returns a tribe that ann has created and bob has joined.
 func (p *pushFixture) createJoinedTribe() uint64 {
 	id := p.run("ann", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: PUBLIC`).(*pb.CreateTribeResponse).ConversationId
 	p.run("bob", "Groups.Join", "conversation_id: %d", id)

@@ -33,7 +33,7 @@ type unreadFixture struct {
 	*server
 	team    uint64
 	members []entity.Caller
-	read    []uint64        // by member: seq
+	read    []uint64        // read marker of each member
 	gone    map[uint64]bool // revoked or expired
 	hidden  []map[uint64]bool
 	calls   []uint64 // seqs of messages
@@ -112,8 +112,7 @@ func (c *unreadFixture) hide(who int, seq uint64) {
 	c.hidden[who][seq] = true
 }
 
-// compare compares the counts in each member's list with its own count, and lets the store
-// count again.
+// compare checks each member's unread counts against the reference model, and against a recount from the store.
 func (c *unreadFixture) compare(when string) {
 	c.T.Helper()
 	for i, who := range c.members {
@@ -169,8 +168,7 @@ func TestReceipts_UnreadCountIsExact(t *testing.T) {
 	}
 }
 
-// bulkFeature executes the announcement of a group: it sends many messages at once, or deletes
-// those in a range.
+// bulkFeature treats a group's announcement as a command to send many messages or to delete a range of them.
 var bulkFeature = entity.Feature{Name: "bulk", Parts: []entity.Part{
 	entity.After(func(tx *entity.Tx, changed *pb.GroupChanged) error {
 		var n, from, through uint64
@@ -190,7 +188,7 @@ func withBulkFeature() []entity.Feature {
 	return append(feature.All[:len(feature.All):len(feature.All)], bulkFeature)
 }
 
-// announce lets the owner set such an announcement.
+// announce has the owner send a command to bulkFeature.
 func (c *unreadFixture) announce(format string, args ...any) {
 	c.T.Helper()
 	text := fmt.Sprintf(format, args...)
@@ -343,8 +341,8 @@ func TestReceipts_MessageCostsNoRowPerMember(t *testing.T) {
 				do[*pb.MarkReadResponse](s, both[1-i%2], "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: ab, Seq: seq})
 			}
 		}
-		// Each of the two people moves their marker once in OwnWithin messages, and one row
-		// lists the requests of the same number of messages.
+		// For every OwnMessageLookahead messages, each user's read marker is written once, and one row records the
+		// requests.
 		if most := 3 * messages / conversation.OwnMessageLookahead; written > most {
 			t.Errorf("reading %t: %d messages have written %d rows beside themselves, want %d at most", reading, messages, written, most)
 		}
@@ -370,7 +368,7 @@ func TestReceipts_VerifyReportsWrongCounts(t *testing.T) {
 		}
 		return true
 	})
-	if err != nil || len(forgotten) != 2 { // The deleted messages, and the mentions.
+	if err != nil || len(forgotten) != 2 { // One row for deleted messages and one for mentions.
 		t.Fatalf("marks are in %d rows, want 2 (%v)", len(forgotten), err)
 	}
 	c.Rows().Commit(forgotten[:1])
@@ -379,8 +377,8 @@ func TestReceipts_VerifyReportsWrongCounts(t *testing.T) {
 	}
 }
 
-// TestReceipts_SettingReachesEveryConversation changes the setting for more conversations than one Step
-// may inform, and changes it again while this continues.
+// TestReceipts_SettingReachesEveryConversation turns read receipts off and on again for a user with more conversations
+// than one step can update.
 func TestReceipts_SettingReachesEveryConversation(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

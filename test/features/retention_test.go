@@ -10,7 +10,7 @@ import (
 	"kith/actors/policy"
 )
 
-// The host sweeps all entities of a tenant when this number changes. accounts/idle_policy.txt shows what the sweep does.
+// The host sweeps all entities of a tenant when RetentionHash changes. accounts/idle_policy.txt tests the sweep itself.
 func TestRetention_NewIdleLimitCausesSweep(t *testing.T) {
 	t.Parallel()
 	reg := newServer(t).Registry

@@ -15,7 +15,7 @@ import (
 	"kith/actors/sim"
 )
 
-// createRoom opens a room in which its owner and some others are.
+// createRoom creates a room, with the owner and the other users as its occupants.
 func (s *server) createRoom(owner entity.Caller, others ...string) uint64 {
 	s.T.Helper()
 	s.Occupants = sim.RoomOccupants{{}: append([]string{owner.User}, others...)}
@@ -28,14 +28,14 @@ func (s *server) setStanding(c entity.Caller, room uint64, user string, kind pb.
 	return refused
 }
 
-// acceptRole accepts to be an admin.
+// acceptRole accepts an offer to become a room admin.
 func (s *server) acceptRole(c entity.Caller, room uint64) *entity.Error {
 	s.T.Helper()
 	_, refused := s.Try(c, "Rooms.AnswerOffer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: pb.RoomStatus_ADMIN})
 	return refused
 }
 
-// appoint offers somebody a role, which they accept.
+// appoint offers a user a role, and has the user accept it.
 func (s *server) appoint(owner entity.Caller, room uint64, c entity.Caller, role pb.RoomStatus_Kind) {
 	s.T.Helper()
 	do[*pb.SetRoomStatusResponse](s, owner, "Rooms.SetStatus", &pb.SetRoomStatusRequest{ConversationId: room, UserId: c.User, Kind: role})

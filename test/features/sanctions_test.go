@@ -29,7 +29,7 @@ func TestSanctions_TribeRemovalsAndTheirAppealsAreBounded(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	eve := s.SignUp("eve")
-	for i := range uint64(40) { // Staff impose the first.
+	for i := range uint64(40) { // TribeId 0 means a sanction by staff.
 		removal := &pb.Sanction{Kind: pb.Sanction_REMOVED, TribeId: i, Statement: strings.Repeat("字", 4096)}
 		s.CallInternal(eve, "Sanctions.Impose", &pb.ImposeSanctionRequest{Sanction: removal})
 	}

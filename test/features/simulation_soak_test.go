@@ -16,8 +16,7 @@ import (
 // window for which something is stored.
 const month = 30
 
-// After two more months, a table may be larger by slack and by a few small rows without an
-// error, because the activity is random.
+// Activity is random, so over two more months a table may grow by the factor slack plus a few small rows.
 const (
 	slack    = 1.3
 	few      = 24
@@ -45,8 +44,8 @@ var messageTables = map[string]string{
 	"GroupActivityRow": "a line of the history, such as a join, which expires with the messages around it",
 }
 
-// TestSoak simulates four months of a town. When all windows of the policy have passed once,
-// the stored data must no longer grow, except for what people keep.
+// TestSoak simulates four months of activity. After every retention period has elapsed, only data that users keep may
+// continue to grow.
 func TestSoak(t *testing.T) {
 	if *perDay == 0 {
 		t.Skip("run it with: make soak")
@@ -104,7 +103,7 @@ func compareCensus(t *testing.T, before, after sim.StoreStats, mayGrow map[strin
 	if is.Bytes > int(slack*float64(was.Bytes)) {
 		t.Errorf("the store holds %d bytes on day %d and %d on day %d: it grows", was.Bytes, before.Day, is.Bytes, after.Day)
 	}
-	// Data that was not compacted yet varies: a log and some tables.
+	// Allow for a varying amount of uncompacted data: the write-ahead log and some table files.
 	const unreached = 1 << 20
 	if grown := after.Disk - before.Disk; grown > unreached+int64(after.All.Bytes-before.All.Bytes) {
 		t.Errorf("the files have grown by %d bytes and the rows by %d", grown, after.All.Bytes-before.All.Bytes)

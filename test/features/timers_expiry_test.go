@@ -30,8 +30,8 @@ func TestTimers_ChangesDoNotDelayExpiry(t *testing.T) {
 	}
 }
 
-// A device is away while messages are deleted automatically. When it returns, it receives
-// their expiry, the other events among them, and the messages that are left.
+// Messages expire while a device is offline. On reconnecting, it receives the expiry, the other events from that
+// period, and the remaining messages.
 func TestTimers_OfflineDeviceRecoversAfterExpiry(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -81,7 +81,7 @@ func TestTimers_MessagesOfManyAuthorsExpire(t *testing.T) {
 	s.Send(who[0], team, "stays")
 	do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 36000})
 	seq := uint64(1)
-	// Each has read the earlier messages, so their own message counts as their marker.
+	// Each member has read the earlier messages, so their own message serves as their read marker.
 	for _, c := range who {
 		do[*pb.MarkReadResponse](s, c, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: team, Seq: seq})
 		seq = s.Send(c, team, "hi")
@@ -99,7 +99,7 @@ func TestTimers_UnusedTTLCanAlwaysBeChanged(t *testing.T) {
 	for i := range 100 {
 		do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: uint32(i%2) * 60})
 	}
-	for range 50 { // Each setting leaves no row when its messages have expired.
+	for range 50 { // An old setting must leave no row after its messages expire.
 		do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 60})
 		s.Send(who[0], team, "for a minute")
 		do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team})

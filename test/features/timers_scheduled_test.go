@@ -11,7 +11,8 @@ import (
 	"kith/actors/pb"
 )
 
-// The first message has to wait for its author, so the timers of the others overtake it.
+// The first message is delayed because queries to its author fail. Later messages become due in the meantime, but must
+// not be sent before it.
 func TestTimers_ScheduledMessagesKeepOrder(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

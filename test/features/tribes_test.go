@@ -105,7 +105,7 @@ func TestTribes_MemberCanDropGrantsButNotDenials(t *testing.T) {
 	}
 }
 
-// A sync counts its questions, so a tribe must not add any.
+// Dialogs.Sync has a limited number of asks, so a tribe's posts must not need extra ones.
 func TestTribes_MemberOfManyBusyTribesCanSync(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 25)
@@ -207,7 +207,8 @@ func TestTribes_RepeatedBansScanThreadsOnce(t *testing.T) {
 		})
 	}
 	d.WaitAndSettle(time.Second)
-	if n := d.countTells(d.tribe) - before; n > 3*threads || d.CountRowsWith("canary") > 0 { // Each comment also takes a notice back.
+	// Each comment also retracts a notice.
+	if n := d.countTells(d.tribe) - before; n > 3*threads || d.CountRowsWith("canary") > 0 {
 		t.Errorf("the tribe has sent %d tells for %d threads, and %d comments are left", n, threads, d.CountRowsWith("canary"))
 	}
 }

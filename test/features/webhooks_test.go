@@ -40,7 +40,8 @@ func TestWebhooks_GuideListsAllEvents(t *testing.T) {
 	}
 }
 
-// The back end can warn whoever stays away, and learns when they are gone. Without a webhook the id is not kept.
+// Webhooks notify the backend when an account is idle and when it is erased. Without a webhook, the erased user's ID is
+// not kept.
 func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 	t.Parallel()
 	const month = 30 * 24 * time.Hour
@@ -65,7 +66,7 @@ func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 				t.Errorf("the webhook gets %q, want %q", got, want)
 			}
 		}
-		const joinAndLeave = 2 // The events of the service chat that had the warnings. They expire later.
+		const joinAndLeave = 2 // Events of the service chat that delivered the warnings. They expire later.
 		if rows := s.CountRowsWith("annabel"); (rows > joinAndLeave) != followed {
 			t.Errorf("with a webhook: %v; %d rows have the id", followed, rows)
 		}
