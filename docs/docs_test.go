@@ -128,7 +128,8 @@ func TestReference_ListsOnlyOwnEffects(t *testing.T) {
 
 func TestReference_OmitsUnreachedSharedCode(t *testing.T) {
 	s := example("baba")
-	says(t, s, "/docs/Tribes.Create.md", "the same or a similar name", "`max_tribes_owned`", "`TribeFounded`", "!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
+	says(t, s, "/docs/Tribes.Create.md", "the same or a similar name", "`max_tribes_owned`", "`TribeFounded`",
+		"!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
 	says(t, s, "/docs/Posts.List.md", "!comments_closed", "!member_restricted")
 	says(t, s, "/docs/Meetups.Create.md", "this time is in the past", "`MessageSent`", "!AnswerPending", "!poster")
 	says(t, s, "/docs/Rooms.Send.md", "!AnswerEnded")

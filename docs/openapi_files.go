@@ -56,11 +56,16 @@ func filePaths() object {
 func uploadOperation() object {
 	headers := maps.Clone(uploadHeaders)
 	headers["Location"] = object{"schema": textSchema, "description": "The path at which the upload can be resumed."}
-	created := object{"description": "The upload was created.", "headers": headers, "content": content("application/json", record(object{"ref": textSchema}, "ref"))}
+	created := object{
+		"description": "The upload was created.",
+		"headers":     headers,
+		"content":     content("application/json", record(object{"ref": textSchema}, "ref")),
+	}
 	op := fileOperation("uploadFile", "Files", "Uploads a file, or starts a resumable upload.", object{"201": created},
 		parameter("query", "filename", textSchema, "The file's name."),
 		parameter("query", "filetype", textSchema, "The file's MIME type."),
-		parameter("query", "original", scalarSchema(protoreflect.BoolKind), "Stores the file unchanged, including location data. It can then be sent only as a document."),
+		parameter("query", "original", scalarSchema(protoreflect.BoolKind),
+			"Stores the file unchanged, including location data. It can then be sent only as a document."),
 		parameter("header", "Upload-Length", numberSchema, "The size of the whole file in bytes. Defaults to Content-Length."),
 		parameter("header", "Upload-Metadata", textSchema, "The query parameters as tus metadata: comma-separated pairs of a key and a base64 value."),
 		parameter("header", "Idempotency-Key", textSchema, "Makes a retry return the same upload."),

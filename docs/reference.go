@@ -39,7 +39,8 @@ func (s *site) indexPage() string {
 			b.line("- [%s](%s.md) %s", p.Title, p.Name, p.About)
 		}
 	}
-	b.line("\n## Specifications\n\n- [OpenAPI](%s) The API specification, for client generators. For language models, see [llms.txt](%s).", openAPIPath, llmsPath)
+	b.line("\n## Specifications\n\n- [OpenAPI](%s) The API specification, for client generators. For language models, see [llms.txt](%s).",
+		openAPIPath, llmsPath)
 	b.line("- [kith-proto.tgz](%s) The public [.proto files](proto.md), as one archive.", protoArchivePath)
 	for _, service := range s.services() {
 		b.line("\n## %s\n\n%s\n\n| Method | Description |\n| --- | --- |", service.Name, prose(service.About))
@@ -93,7 +94,8 @@ func (s *site) methodPage(m *method) string {
 	} else if len(m.Events) == 0 {
 		b.line("This method emits no events directly.")
 	}
-	b.line("\n## Limits\n\n%s\nAll methods are subject to the [request size limit](requests.md#message-size) and to [rate limits](limits.md).", s.limitsTable(m.Limits))
+	b.line("\n## Limits\n\n%s\nAll methods are subject to the [request size limit](requests.md#message-size) and to [rate limits](limits.md).",
+		s.limitsTable(m.Limits))
 	s.methodErrors(&b, m)
 	return b.String()
 }
@@ -195,7 +197,11 @@ func (s *site) eventsPage() string {
 		name, about string
 	}{
 		{pb.Class_HISTORY, "Messages", "These events are stored as the conversation's history, and `Messages.History` returns them."},
-		{pb.Class_SIGNAL, "Signals", "Signals have no `seq`, are never stored and may be lost. If a signal belongs to a conversation, `channel` identifies it."},
+		{
+			pb.Class_SIGNAL,
+			"Signals",
+			"Signals have no `seq`, are never stored and may be lost. If a signal belongs to a conversation, `channel` identifies it.",
+		},
 		{pb.Class_CHANGE, "Changes", "These events report state changes, and are kept for `recovery_window`. Use queries to read the current state."},
 	} {
 		all := slices.DeleteFunc(names(s.events), func(name string) bool { return class(s.events[name]) != group.class })

@@ -56,7 +56,9 @@ func StartBackground(ctx context.Context, s *Server, p Plan) (*Background, conte
 	}
 	l.rules.Acked = func(sent int64) {
 		now := l.pool.now()
-		y.acked, y.silence, y.newest = now, max(y.silence, now-y.acked), max(y.newest, sent)
+		y.silence = max(y.silence, now-y.acked)
+		y.acked = now
+		y.newest = max(y.newest, sent)
 		y.slowest = max(y.slowest, now-sent)
 	}
 	if err := l.connectAll(ctx); err != nil {
@@ -117,7 +119,12 @@ func (b *Background) onLoop(what func()) error {
 
 // Mark starts the interval that LongestStall and Impact measure.
 func (b *Background) Mark() error {
-	return b.onLoop(func() { b.acked, b.silence, b.slowest, b.dropped = b.pool.now(), 0, 0, b.countDropped() })
+	return b.onLoop(func() {
+		b.acked = b.pool.now()
+		b.silence = 0
+		b.slowest = 0
+		b.dropped = b.countDropped()
+	})
 }
 
 // Impact returns the longest wait for one message's ack since Mark, and the number of users that the server

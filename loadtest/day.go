@@ -52,7 +52,9 @@ func Churn(ctx context.Context, s *Server, p Plan) (*Report, error) {
 // sizes. Users send messages, read receipts and typing indicators, load history, and reconnect.
 func Day(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Members <= 2 || p.Members > min(p.Users, WatchedAbove) || p.Users <= friends {
-		return nil, exit.Errorf(exit.Usage, "--users must be greater than %d, and --members must be between 3 and %d and at most --users", friends, WatchedAbove)
+		return nil, exit.Errorf(exit.Usage,
+			"--users must be greater than %d, and --members must be between 3 and %d and at most --users", friends,
+			WatchedAbove)
 	}
 	l, err := newActivity(s, p)
 	if err != nil {
@@ -95,7 +97,9 @@ func newActivity(s *Server, p Plan) (*activity, error) {
 	case p.Users < 2 || p.Users%2 != 0:
 		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: --users must be even and at least 2", p.Users)
 	case away > float64(p.Users)/2:
-		return nil, exit.Errorf(exit.Usage, "--churn %d with --away %v keeps %.0f users offline, which is more than half of the %d users", p.Churn, p.Away, away, p.Users)
+		return nil, exit.Errorf(exit.Usage,
+			"--churn %d with --away %v keeps %.0f users offline, which is more than half of the %d users", p.Churn,
+			p.Away, away, p.Users)
 	}
 	c, err := newPopulation(s, p, p.Users)
 	if err != nil {

@@ -41,7 +41,16 @@ func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*
 	n := len(all)
 	codec, _ := p.Codec.(simclient.Centrifuge) // Distributed runs only support Kith.
 	for i := range shares {
-		one := &assignment{Worker: i, Tokens: map[string]string{}, InFlight: p.InFlight, Size: p.Size, Hasty: p.Hasty, Warmup: p.Warmup, Duration: p.Duration, Codec: codec}
+		one := &assignment{
+			Worker:   i,
+			Tokens:   map[string]string{},
+			InFlight: p.InFlight,
+			Size:     p.Size,
+			Hasty:    p.Hasty,
+			Warmup:   p.Warmup,
+			Duration: p.Duration,
+			Codec:    codec,
+		}
 		one.First = 2*part(p.Users/2, i, n) + part(p.Connections, i, n)
 		one.Users = 2 * (part(p.Users/2, i+1, n) - part(p.Users/2, i, n))
 		one.Silent = part(p.Connections, i+1, n) - part(p.Connections, i, n)
@@ -92,7 +101,9 @@ func (l *leader) broadcast(ctx context.Context, o command) error {
 // ends of a message and one clock measures its latency.
 func (all Processes) Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Users%2 != 0 || p.Users/2 < len(all) || p.Rate > 0 && p.Rate < len(all) {
-		return nil, exit.Errorf(exit.Usage, "--users must be even, and each of the %d processes needs at least 2 users and, with --rate, 1 message per second", len(all))
+		return nil, exit.Errorf(exit.Usage,
+			"--users must be even, and each of the %d processes needs at least 2 users and, with --rate, 1 message per second",
+			len(all))
 	}
 	if err := all.fit(p.Users); err != nil {
 		return nil, err
@@ -146,7 +157,9 @@ func (l *leader) drive(ctx context.Context) (*Report, error) {
 	after.times = &simclient.Times{Acked: sum.Acked.Histogram, Delivered: sum.Delivered.Histogram}
 	r := newReport(l.plan, before, after)
 	sum.Schedule.addTo(r)
-	r.More.Row("load processes", result.Count("processes", "", l.Size()), result.Fact("start_late", "max start delay", Micros(sum.Late)/1e3, result.Milliseconds))
+	r.More.Row("load processes",
+		result.Count("processes", "", l.Size()),
+		result.Fact("start_late", "max start delay", Micros(sum.Late)/1e3, result.Milliseconds))
 	return r, nil
 }
 
@@ -186,7 +199,8 @@ func merge(parts []commandResult) (sum commandResult) {
 	for _, p := range parts {
 		sum.Rate = sum.Rate + p.Rate
 		sum.DeliveryRate = sum.DeliveryRate + p.DeliveryRate
-		sum.Acked, sum.Delivered = sum.Acked.Plus(p.Acked), sum.Delivered.Plus(p.Delivered)
+		sum.Acked = sum.Acked.Plus(p.Acked)
+		sum.Delivered = sum.Delivered.Plus(p.Delivered)
 		sum.Counts = sum.Counts.Plus(p.Counts)
 		sum.Faults = append(sum.Faults, p.Faults...)
 		sum.Late = max(sum.Late, p.Late)

@@ -22,7 +22,9 @@ func (s *Server) RunExternal(ctx context.Context, load func() (*Report, error)) 
 		return nil, err
 	}
 	if after, still := s.sessionsOpened(ctx); known && still && after == before && exit.Of(err) != exit.Wrong {
-		return nil, exit.Errorf(exit.Usage, "the server at %s saw none of the connections to %s; point --internal at the server under test", s.Internal, s.Address)
+		return nil, exit.Errorf(exit.Usage,
+			"the server at %s saw none of the connections to %s; point --internal at the server under test", s.Internal,
+			s.Address)
 	}
 	var status cluster.Status
 	switch named, unknown := len(s.nodes()), s.Cluster(ctx, httpapi.ClusterRequest{}, &status); {

@@ -80,7 +80,8 @@ func (f *failover) stop() {
 // add starts monitoring a connection.
 func (f *failover) add(l *userConn, now int64) {
 	f.links[l] = struct{}{}
-	l.heard, l.timeout = now, f.timeout+rand.N(maxTimeout-f.timeout)
+	l.heard = now
+	l.timeout = f.timeout + rand.N(maxTimeout-f.timeout)
 }
 
 // survives reports whether a read error should trigger a failover instead of failing the run.

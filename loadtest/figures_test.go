@@ -12,8 +12,19 @@ func TestFigures_HaveUniqueNames(t *testing.T) {
 	one := new(1.0)
 	bytes := new(uint64(1))
 	for _, r := range []*loadtest.Report{
-		{Rate: one, RSS: bytes, CPUPerMessage: one, CPUPerDelivery: one, CPUPerLogin: one, Fsyncs: bytes, BytesPerConnection: one, Moves: &loadtest.FailoverCounts{}},
-		{Details: &features.FilesReport{CPUPerFile: one, QuietRSS: bytes, PeakRSS: bytes}}, {Details: &features.AssistantReport{}}, {Details: &features.PushReport{}},
+		{
+			Rate:               one,
+			RSS:                bytes,
+			CPUPerMessage:      one,
+			CPUPerDelivery:     one,
+			CPUPerLogin:        one,
+			Fsyncs:             bytes,
+			BytesPerConnection: one,
+			Moves:              &loadtest.FailoverCounts{},
+		},
+		{Details: &features.FilesReport{CPUPerFile: one, QuietRSS: bytes, PeakRSS: bytes}},
+		{Details: &features.AssistantReport{}},
+		{Details: &features.PushReport{}},
 		{Details: &inprocess.NearbyReport{}, RSS: bytes}, {Details: &inprocess.TribeReport{}, RSS: bytes}, {Details: &inprocess.SearchReport{}, RSS: bytes},
 	} {
 		all := r.Figures()

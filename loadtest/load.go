@@ -143,7 +143,8 @@ var openDirect = simclient.Step{
 // Group measures one group in which some members send and all receive.
 func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Members < 2 || p.Senders < 1 || p.Senders > min(p.Members, oracle.MaxSenders) {
-		return nil, exit.Errorf(exit.Usage, "invalid group of %d senders and %d members: --members must be at least 2, and --senders between 1 and --members (at most %d)",
+		return nil, exit.Errorf(exit.Usage,
+			"invalid group of %d senders and %d members: --members must be at least 2, and --senders between 1 and --members (at most %d)",
 			p.Senders, p.Members, oracle.MaxSenders)
 	}
 	if err := CheckConnectionLimit(p.Members); err != nil {
@@ -256,7 +257,11 @@ func (l *load) snapshot(ctx context.Context) (m snapshot, err error) {
 	if m.usage, m.each, err = l.server.UsageOfAll(ctx); err != nil {
 		return m, err
 	}
-	err = l.pool.do(ctx, func() { m.at, m.counts, m.times = time.Now(), l.counts(), l.rules.Times.Take() })
+	err = l.pool.do(ctx, func() {
+		m.at = time.Now()
+		m.counts = l.counts()
+		m.times = l.rules.Times.Take()
+	})
 	return m, err
 }
 

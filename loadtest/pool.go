@@ -291,7 +291,8 @@ func (cp *connPool) fail(err error) gnet.Action {
 // OnOpen implements gnet.EventHandler.
 func (cp *connPool) OnOpen(c gnet.Conn) (out []byte, action gnet.Action) {
 	l := c.Context().(*userConn)
-	l.conn, l.user.Link = c, l
+	l.conn = c
+	l.user.Link = l
 	if l.tls != nil {
 		l.tls.MoveToLoop(c, l.tls.Unread())
 	}

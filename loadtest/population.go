@@ -143,7 +143,11 @@ func (pop *population) createSteps(member *simclient.User) []simclient.Step {
 	case len(one.Users) == 2:
 		return []simclient.Step{as(member, openDirect)}
 	}
-	req := &pb.CreateGroupRequest{RequestId: fmt.Sprint("load-", slices.Index(member.Host().Memberships(), member)), Name: "load " + pop.rules.Run, JoinRule: pb.JoinRule_OPEN}
+	req := &pb.CreateGroupRequest{
+		RequestId: fmt.Sprint("load-", slices.Index(member.Host().Memberships(), member)),
+		Name:      "load " + pop.rules.Run,
+		JoinRule:  pb.JoinRule_OPEN,
+	}
 	return []simclient.Step{{
 		Frame: func(p *simclient.User, id uint32) ([]byte, error) { return p.Codec().Call(id, "Groups.Create", req) },
 		Reply: func(p *simclient.User, data []byte) error {
@@ -302,7 +306,9 @@ func (pop *population) addTo(ctx context.Context, r *Report) error {
 			pop.overload.addTo(r)
 		}
 		if back := pop.calls[len(pop.calls)-1].Histogram.Count(); back > 0 {
-			r.More.Row("reconnects", result.Count("returns", "", back), result.Cost("retries", "rejected attempts", float64(pop.pool.reconnector.retries), result.Things))
+			r.More.Row("reconnects",
+				result.Count("returns", "", back),
+				result.Cost("retries", "rejected attempts", float64(pop.pool.reconnector.retries), result.Things))
 			r.Checked = append(r.Checked, "Every reconnected user recovered all missed messages exactly once and in order.")
 		}
 	})

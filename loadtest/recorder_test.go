@@ -61,7 +61,14 @@ func TestRecorder_FailedRunKeepsOnlyCounts(t *testing.T) {
 	if err := errors.Join(r.WriteJSON(&text), r.WriteTable(&text, false)); err != nil {
 		t.Fatal(err)
 	}
-	for part, want := range map[string]bool{`"failed": "one is lost"`: true, "lost 1": true, `"rate": null`: true, "histogram": false, "speed": false, "checked": false} {
+	for part, want := range map[string]bool{
+		`"failed": "one is lost"`: true,
+		"lost 1":                  true,
+		`"rate": null`:            true,
+		"histogram":               false,
+		"speed":                   false,
+		"checked":                 false,
+	} {
 		if strings.Contains(text.String(), part) != want {
 			t.Errorf("the report is\n%s\nwant %s in it: %v", &text, part, want)
 		}

@@ -40,7 +40,9 @@ func (r *Report) AddContext(flags []result.Setting, store string) {
 	const unknown = "unknown"
 	v := r.Versions
 	r.Environment = append([]result.Setting{
-		{Name: "kith", Value: cmp.Or(v.Kith, unknown)}, {Name: "commit", Value: cmp.Or(v.Commit, unknown)}, {Name: "Go", Value: cmp.Or(strings.TrimPrefix(v.Go, "go"), unknown)},
+		{Name: "kith", Value: cmp.Or(v.Kith, unknown)},
+		{Name: "commit", Value: cmp.Or(v.Commit, unknown)},
+		{Name: "Go", Value: cmp.Or(strings.TrimPrefix(v.Go, "go"), unknown)},
 	}, machine.Describe()...)
 	if store == "" {
 		return

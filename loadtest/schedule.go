@@ -72,7 +72,9 @@ func (s *ScheduleReport) addTo(r *Report) {
 		return
 	}
 	r.More.Row("open loop", result.Count("due_rate", "target per second", r.Parameters.Rate), result.Faults("unsent", uint64(s.Unsent)))
-	r.More.Row("load generator lag", result.Fact("late_p99", "p99", s.LateP99Ms, result.Milliseconds), result.Fact("late_max", "max", s.LateMaxMs, result.Milliseconds))
+	r.More.Row("load generator lag",
+		result.Fact("late_p99", "p99", s.LateP99Ms, result.Milliseconds),
+		result.Fact("late_max", "max", s.LateMaxMs, result.Milliseconds))
 	if !s.Kept {
 		r.Warnings = append(r.Warnings, "The load generator fell behind schedule. Latencies include this lag, so the server may be faster than reported.")
 	}
@@ -83,7 +85,9 @@ func (s *ScheduleReport) err() error {
 	if s == nil || s.Unsent == 0 {
 		return nil
 	}
-	return exit.Errorf(exit.Missed, "the server is too slow for this rate: %d scheduled messages were never sent because the --inflight limit was reached", s.Unsent)
+	return exit.Errorf(exit.Missed,
+		"the server is too slow for this rate: %d scheduled messages were never sent because the --inflight limit was reached",
+		s.Unsent)
 }
 
 // sendTask returns a task that cycles through senders in a fixed, shuffled order.
@@ -221,7 +225,8 @@ func (l *load) endSchedule(ctx context.Context, s *schedule, last *snapshot) err
 		rest := l.rules.Times.Take()
 		last.times.Acked.Merge(rest.Acked)
 		last.times.Delivered.Merge(rest.Delivered)
-		r.LateP99Ms, r.LateMaxMs = float64(s.late.ValueAtQuantile(99))/1e3, float64(s.late.Max())/1e3
+		r.LateP99Ms = float64(s.late.ValueAtQuantile(99)) / 1e3
+		r.LateMaxMs = float64(s.late.Max()) / 1e3
 		r.Kept = r.LateP99Ms <= float64(onScheduleLag.Milliseconds())
 	})
 }

@@ -97,7 +97,14 @@ func TestOpenLoop_ReportsLateness(t *testing.T) {
 }
 
 func TestOpenLoop_CountsUnsentAsSlow(t *testing.T) {
-	rules := &simclient.Config{Codec: codecs["raw"], Senders: 1, Open: true, Signer: oracle.NewSigner(), Times: simclient.NewTimes(), Now: func() int64 { return 3e9 }}
+	rules := &simclient.Config{
+		Codec:   codecs["raw"],
+		Senders: 1,
+		Open:    true,
+		Signer:  oracle.NewSigner(),
+		Times:   simclient.NewTimes(),
+		Now:     func() int64 { return 3e9 },
+	}
 	p := simclient.NewConversation(rules, 0, []string{"ann"}).Users[0]
 	p.Due(1e9)
 	r := &ScheduleReport{Unsent: p.GiveUp()}

@@ -85,7 +85,9 @@ func (s *Server) Usage(ctx context.Context) (u Usage, err error) {
 		if u, err = process(s.PID); err != nil {
 			return u, fmt.Errorf("read the server's usage from the kernel: %w", err)
 		}
-		u.Fsyncs, u.Stored, u.Written = scraped.Fsyncs, scraped.Stored, bytesWritten(s.PID)
+		u.Fsyncs = scraped.Fsyncs
+		u.Stored = scraped.Stored
+		u.Written = bytesWritten(s.PID)
 	}
 	return u, nil
 }

@@ -72,7 +72,9 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 	if err := cmp.Or(c.collectVerdict(ctx, r), r.Schedule.err()); err != nil {
 		return r, err
 	}
-	r.Checked = append(r.Checked, fmt.Sprintf("No connection was dropped. At the end, connections sampled from oldest to newest exchanged %d messages.", r.Delivered))
+	r.Checked = append(r.Checked, fmt.Sprintf(
+		"No connection was dropped. At the end, connections sampled from oldest to newest exchanged %d messages.",
+		r.Delivered))
 	if p.Profile != "" {
 		err = s.Profile(ctx, p.Profile, 0)
 	}
@@ -116,7 +118,8 @@ func (all Processes) registerUsers(ctx context.Context, s *Server, p Plan) error
 // connect tells each worker to connect its users with indexes in [from, to), and returns the total number
 // connected. Workers take turns to avoid a connection storm.
 func (l *leader) connect(ctx context.Context, what string, from, to int) (connected int, err error) {
-	total, n := l.plan.Connections, l.Size()
+	total := l.plan.Connections
+	n := l.Size()
 	has := func(i, upTo int) int { return min(upTo, part(total, i+1, n)-part(total, i, n)) }
 	for i := range n {
 		connected += has(i, from)
@@ -197,7 +200,9 @@ func (l *leader) countSessions(ctx context.Context, r *Report) error {
 	r.More.Row("sockets", result.Fact("sessions", "reported by server", sum, result.Things))
 	if l.server.Others != nil {
 		r.Parameters.Nodes = len(l.server.nodes())
-		r.More.Row("sockets per process", result.Fact("fewest_sessions", "min", slices.Min(counts), result.Things), result.Fact("most_sessions", "max", slices.Max(counts), result.Things))
+		r.More.Row("sockets per process",
+			result.Fact("fewest_sessions", "min", slices.Min(counts), result.Things),
+			result.Fact("most_sessions", "max", slices.Max(counts), result.Things))
 	}
 	return nil
 }
@@ -241,7 +246,9 @@ func (r *Report) addSocketCosts(few, all socketSnapshot, later snapshot, nodes i
 	r.More.Row("per idle socket", result.Cost("kernel_memory_per_connection", "kernel memory", kernel, result.Bytes).AsHeadline("kernel memory per socket"))
 	r.More.Row("all idle sockets", result.Cost("silent_cpu", "server CPU", cores, result.Cores))
 	if all.sockets < minSocketsToProject*nodes || each <= 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("Memory per socket is too noisy to extrapolate to a million. Use at least %d sockets per node and a warm-up.", minSocketsToProject))
+		r.Warnings = append(r.Warnings, fmt.Sprintf(
+			"Memory per socket is too noisy to extrapolate to a million. Use at least %d sockets per node and a warm-up.",
+			minSocketsToProject))
 		return
 	}
 	if math.IsNaN(kernel) {
@@ -249,7 +256,8 @@ func (r *Report) addSocketCosts(few, all socketSnapshot, later snapshot, nodes i
 	}
 	server := float64(all.usage.RSS) + lacking*each
 	const row = "projected for a million"
-	r.More.Row(row, result.Cost("million_server_memory", "server", server, result.Bytes), result.Cost("million_kernel_memory", "kernel", million*kernel, result.Bytes),
+	r.More.Row(row, result.Cost("million_server_memory", "server", server, result.Bytes),
+		result.Cost("million_kernel_memory", "kernel", million*kernel, result.Bytes),
 		result.Cost("million_memory", "total", server+million*kernel, result.Bytes).AsHeadline("projected memory for a million"),
 		result.Cost("million_cpu", "max CPU", cores*million/float64(all.sockets), result.Cores),
 		result.Fact("million_sockets_per_node", "sockets per process", math.Ceil(million/float64(nodes)), result.Things))

@@ -227,13 +227,15 @@ func SpawnEcho(ctx context.Context, program, syncDir string) (*Child, error) {
 // Stop stops the server, waits for it and deletes its store.
 func (c *Child) Stop() (err error) {
 	for _, node := range c.grown { // Kill them: without a quorum, a graceful shutdown would block.
-		_, _ = node.process.Process.Kill(), node.process.Wait() // Its data is discarded.
+		_ = node.process.Process.Kill() // Its data is discarded.
+		_ = node.process.Wait()
 		err = errors.Join(err, os.RemoveAll(node.dir))
 	}
 	if c.grown == nil {
 		err = c.end()
 	} else {
-		_, _ = c.process.Process.Kill(), c.process.Wait() // Its data is discarded.
+		_ = c.process.Process.Kill() // Its data is discarded.
+		_ = c.process.Wait()
 	}
 	if c.dir != "" {
 		err = errors.Join(err, os.RemoveAll(c.dir))

@@ -129,7 +129,17 @@ func (w *worker) begin(ctx context.Context, s *assignment) (err error) {
 	if len(nodes) > 1 {
 		nodes[0].Others = nodes[1:]
 	}
-	p := Plan{Users: s.Users, InFlight: s.InFlight, Size: s.Size, Rate: s.Rate, Hasty: s.Hasty, Warmup: s.Warmup, Duration: s.Duration, Codec: s.Codec, firstUser: s.First}
+	p := Plan{
+		Users:     s.Users,
+		InFlight:  s.InFlight,
+		Size:      s.Size,
+		Rate:      s.Rate,
+		Hasty:     s.Hasty,
+		Warmup:    s.Warmup,
+		Duration:  s.Duration,
+		Codec:     s.Codec,
+		firstUser: s.First,
+	}
 	if s.Users > 0 {
 		if w.load, err = newDirect(nodes[0], p); err != nil {
 			return err

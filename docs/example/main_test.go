@@ -46,7 +46,8 @@ func TestMain(m *testing.M) {
 // program runs the program in a folder.
 func program(t *testing.T, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), asProgram+"="+current)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), asProgram+"="+current)
 	cmd.Stderr = os.Stderr
 	return cmd
 }
@@ -179,7 +180,8 @@ func TestCustomFeature_IsServed(t *testing.T) {
 			t.Errorf("a second todo was added, although max_todos is 1: %v %s", err, out)
 		}
 		if i < len(addresses)-1 {
-			wantOutput(t, dir, nil, "call", "Todos.Finish", here+","+strings.TrimPrefix(strings.TrimSpace(added), "{"), "--as", "bob", "--addr", address, "--json")
+			wantOutput(t, dir, nil, "call", "Todos.Finish",
+				here+","+strings.TrimPrefix(strings.TrimSpace(added), "{"), "--as", "bob", "--addr", address, "--json")
 		}
 	}
 	s.stop()

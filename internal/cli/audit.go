@@ -96,7 +96,15 @@ func auditRow(e httpapi.AuditEntry) []string {
 	if e.SingleStaff {
 		detail += " [single_staff]"
 	}
-	return []string{fmt.Sprint(e.Index), localTime(e.At, ""), printable(e.Actor), e.Action, cmp.Or(printable(e.Subject), "-"), caseID, strings.TrimSpace(detail)}
+	return []string{
+		fmt.Sprint(e.Index),
+		localTime(e.At, ""),
+		printable(e.Actor),
+		e.Action,
+		cmp.Or(printable(e.Subject), "-"),
+		caseID,
+		strings.TrimSpace(detail),
+	}
 }
 
 // AuditCheckpointCmd prints the current checkpoint.
@@ -150,7 +158,8 @@ func (c *AuditVerifyCmd) Execute(checkpoint io.Reader, out io.Writer) error {
 	// Also accept the quoted form that the server's log and webhooks contain.
 	signed := strings.Trim(strings.NewReplacer(`\n`, "\n", "\r", "").Replace(string(text)), "\" \n") + "\n"
 	var report audit.Report
-	if err := c.call(context.Background(), http.MethodPost, "/admin/audit/verify", httpapi.VerifyAuditRequest{AuditLog: c.log(), Checkpoint: signed}, &report); err != nil {
+	request := httpapi.VerifyAuditRequest{AuditLog: c.log(), Checkpoint: signed}
+	if err := c.call(context.Background(), http.MethodPost, "/admin/audit/verify", request, &report); err != nil {
 		return err
 	}
 	if c.JSON {

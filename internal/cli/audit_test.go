@@ -67,7 +67,8 @@ func TestAudit_RecordsOperatorCommands(t *testing.T) {
 		must(t, new(s.adminFlags()).call(t.Context(), "POST", "/admin/keys", req, new(any)))
 	}
 	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
-	s.wantAuditLog(t, "operator user.token", "operator user.export", "operator user.mark", "operator key.create shop: read", "operator key.revoke shop", "operator user.erase")
+	s.wantAuditLog(t, "operator user.token", "operator user.export", "operator user.mark",
+		"operator key.create shop: read", "operator key.revoke shop", "operator user.erase")
 }
 
 func TestAudit_RestoreReportsGap(t *testing.T) {

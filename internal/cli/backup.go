@@ -146,7 +146,8 @@ func (c *BackupListCmd) Execute(out io.Writer) error {
 		case b.Named:
 			note = "never expires"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%.8s\t%s\n", printable(b.Location), b.At.Format(time.DateTime), humanize.IBytes(uint64(b.Bytes)), printable(b.Store), note)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%.8s\t%s\n", printable(b.Location), b.At.Format(time.DateTime),
+			humanize.IBytes(uint64(b.Bytes)), printable(b.Store), note)
 	}
 	return table.Flush()
 }

@@ -21,7 +21,12 @@ func TestCall_WorksOnEveryTransport(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
-	for _, address := range []string{s.HTTPURL(), s.Socket.Addr(socket.HTTP).String(), "ws://" + s.WebSocketAddr(), "ws://" + s.WebSocketAddr() + wire.SocketPath} {
+	for _, address := range []string{
+		s.HTTPURL(),
+		s.Socket.Addr(socket.HTTP).String(),
+		"ws://" + s.WebSocketAddr(),
+		"ws://" + s.WebSocketAddr() + wire.SocketPath,
+	} {
 		var out bytes.Buffer
 		c := CallCmd{ClientFlags: s.userFlags("ann", address), Method: "Directs.Open", Request: "-", JSON: true, Timeout: servertest.Timeout}
 		must(t, c.Execute(strings.NewReader(`{"user_id":"bob"}`), &out))
@@ -54,11 +59,19 @@ func TestCall_ErrorsAndExitCodes(t *testing.T) {
 	}{
 		{"a refusal", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.userFlags("ann", s.HTTPURL()), exitRefused,
 			"not_found: the chat does not exist"},
-		{"a refusal over WebSocket", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.userFlags("ann", "ws://"+s.WebSocketAddr()), exitRefused,
+		{"a refusal over WebSocket", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`,
+			s.userFlags("ann", "ws://"+s.WebSocketAddr()), exitRefused,
 			"not_found: the chat does not exist"},
 		{"a token that is none", "Dialogs.List", ``, ClientFlags{Addr: s.HTTPURL(), Token: "hello"}, exitRefused, "unauthorized: "},
 		{"nobody is there", "Dialogs.List", ``, stopped, exitError, "reach the server: dial tcp 127.0.0.1:1: connect: connection refused"},
-		{"no server of ours", "Dialogs.List", ``, s.userFlags("ann", "http://"+s.InternalPort.Addr().String()), exitRefused, "unsupported: this path does not exist"},
+		{
+			"no server of ours",
+			"Dialogs.List",
+			``,
+			s.userFlags("ann", "http://"+s.InternalPort.Addr().String()),
+			exitRefused,
+			"unsupported: this path does not exist",
+		},
 		{"nobody calls", "Dialogs.List", ``, ClientFlags{Addr: s.HTTPURL()}, exitUsage, "specify a user: pass --as USER"},
 		{"a typing error", "Messages.Sent", ``, stopped, exitUsage, "unknown method Messages.Sent; did you mean Messages.Send"},
 		{"another case", "messages.send", ``, stopped, exitUsage, "did you mean Messages.Send"},
@@ -110,7 +123,8 @@ func TestCall_ListsMethods(t *testing.T) {
 		not    string
 	}{
 		{"", false, []string{"Messages.Send ", "{conversation_id, request_id, content", "Groups.Create "}, "Dialogs.Joined"},
-		{"messages.", false, []string{"Messages.Send   command on a conversation", "    content              Content", "        text                 Text (one of type)",
+		{"messages.", false, []string{"Messages.Send   command on a conversation", "    content              Content",
+			"        text                 Text (one of type)",
 			"Messages.History   query on a conversation"}, "Groups."},
 		{"Groups.", true, []string{`{"methods":[{"name":"Groups.`, `"path":"/v1/Groups.Create","kind":"command"`}, "Messages."},
 	} {

@@ -23,7 +23,9 @@ func TestClock_AcceptWorksWithoutRestart(t *testing.T) {
 	revision, last, err := entity.ReadRevision(view)
 	must(t, err)
 	must(t, view.Close())
-	last.At, last.Synced = last.At.AddDate(-1, 0, 0), true // Of this boot: it was counted.
+	// Of this boot: it was counted.
+	last.At = last.At.AddDate(-1, 0, 0)
+	last.Synced = true
 	must(t, db.Commit([]entity.Write{entity.RevisionRow(revision, last)}))
 	must(t, db.Close())
 

@@ -136,7 +136,9 @@ func printGateways(table io.Writer, s cluster.Status) {
 	}
 	for _, i := range s.GatewayInvitations {
 		if used[i.ID] == 0 {
-			fmt.Fprintf(table, "No gateway uses the invitation %s of %s. To revoke it, run: kith cluster revoke %[1]s\n", i.ID, i.Created.Local().Format(time.DateOnly))
+			fmt.Fprintf(table,
+				"No gateway uses the invitation %s of %s. To revoke it, run: kith cluster revoke %[1]s\n", i.ID,
+				i.Created.Local().Format(time.DateOnly))
 		}
 	}
 }

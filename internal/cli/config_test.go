@@ -40,7 +40,8 @@ func TestConfigCheck_RejectsSharedTenantSecret(t *testing.T) {
 	}
 	path := servertest.ConfigFile(t, text)
 	var out strings.Builder
-	if err := (&ConfigCheckCmd{Path: path}).Execute(&out, nil); err == nil || !strings.Contains(out.String(), ": tenants.bolt.keys: hs256 has the same secret as tenant acme") {
+	if err := (&ConfigCheckCmd{Path: path}).Execute(&out, nil); err == nil ||
+		!strings.Contains(out.String(), ": tenants.bolt.keys: hs256 has the same secret as tenant acme") {
 		t.Errorf("check = %v\n%s", err, out.String())
 	}
 	c, err := config.Load(config.Flags{File: path, Set: []string{"max_connections=200", "http.max_conns=200", "storage.min_free_bytes=0"}}, nil)

@@ -46,7 +46,9 @@ func (c *ConsoleCmd) Execute(out io.Writer) error {
 	case c.SignOut:
 		_, err = fmt.Fprintln(out, "signed out all console sessions")
 	case onTerminal(out):
-		_, err = fmt.Fprintf(out, "Open this single-use link before %s, on this machine or through an SSH tunnel:\n\n  http://%s%s\n\n", link.Until.Local().Format("15:04"), address, link.Path)
+		_, err = fmt.Fprintf(out,
+			"Open this single-use link before %s, on this machine or through an SSH tunnel:\n\n  http://%s%s\n\n",
+			link.Until.Local().Format("15:04"), address, link.Path)
 	default:
 		_, err = fmt.Fprintf(out, "http://%s%s\n", address, link.Path)
 	}

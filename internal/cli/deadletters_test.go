@@ -41,7 +41,8 @@ func TestDeadLetters_ListAndReplay(t *testing.T) {
 	if text := list(false); !strings.Contains(text, "Dialogs.SyncHidden  1/CONVERSATION/7  user  it panics\n") {
 		t.Errorf("the list is\n%s", text)
 	}
-	if text := list(true); !strings.HasPrefix(text, `{"total":1,"letters":[{"from":"1/CONVERSATION/7","to":"USER","number":1,"method":"Dialogs.SyncHidden","reason":"it panics","sent":"2027-01-15T08:00:00Z"`) ||
+	if text := list(true); !strings.HasPrefix(text,
+		`{"total":1,"letters":[{"from":"1/CONVERSATION/7","to":"USER","number":1,"method":"Dialogs.SyncHidden","reason":"it panics","sent":"2027-01-15T08:00:00Z"`) ||
 		strings.Contains(text, "ann") {
 		t.Errorf("the list is\n%s", text)
 	}

@@ -62,7 +62,8 @@ func TestSignInLink_UsesWebClientURL(t *testing.T) {
 			t.Errorf("it prints %q, want %s and a token", out, want)
 		}
 	}
-	if _, err := runToken(t, time.Now(), "ann", "--link", "--data-dir", dir, "--set", "web=false"); err == nil || !strings.Contains(err.Error(), "web = false") {
+	if _, err := runToken(t, time.Now(), "ann", "--link", "--data-dir", dir, "--set", "web=false"); err == nil ||
+		!strings.Contains(err.Error(), "web = false") {
 		t.Errorf("without a page it says %v", err)
 	}
 }

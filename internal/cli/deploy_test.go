@@ -47,7 +47,8 @@ func chartSettings(t *testing.T, template string) (text string, cfg config.Confi
 		text += string(part)
 	}
 	values := strings.NewReplacer("{{ $name }}", "kith", "$(KITH_CLUSTER__NAME)", "kith-1", "$(MACHINE)", "machine-1", "/etc/kith/kith.toml", os.DevNull,
-		"{{ .Values.publicURL }}", "https://chat.example.com", "{{ .Values.calls.domain }}", "calls.example.com", "{{ $set }}", "kith", "{{ $parentNodes }}", "",
+		"{{ .Values.publicURL }}", "https://chat.example.com", "{{ .Values.calls.domain }}", "calls.example.com",
+		"{{ $set }}", "kith", "{{ $parentNodes }}", "",
 		`{{ join "," .Values.trustedProxies }}`, "10.0.0.0/8", "{{ toJson .Values.gateways.maxConnections }}", "30000")
 	var environ []string
 	for _, v := range regexp.MustCompile(`name: (KITH_\w+), value: "?([^"}]*)`).FindAllStringSubmatch(values.Replace(text), -1) {

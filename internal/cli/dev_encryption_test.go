@@ -20,7 +20,8 @@ func TestDemo_UsersAnswerInEncryptedChats(t *testing.T) {
 	must(t, err)
 	for range 2 { // The second run is a restart, after which lev must have the same identity.
 		c := townOf(s.Node, 100)
-		c.Script, c.OnError = script, func(err error) { t.Log(err) }
+		c.Script = script
+		c.OnError = func(err error) { t.Log(err) }
 		c.Newcomers = func() []string { return []string{"ann"} } // Keeps the town awake.
 		town, err := demo.Open(t.Context(), c)
 		must(t, err)

@@ -71,7 +71,8 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 		return fmt.Errorf("listen for clients: %w", err)
 	}
 	d := &devCluster{cfg: cfg, dir: cfg.DataDir, url: "http://" + listener.Addr().String(), out: os.Stdout}
-	d.nodeCount, d.nodes = c.nodeCount(), make([]devNode, c.nodeCount()+int(c.Gateways))
+	d.nodeCount = c.nodeCount()
+	d.nodes = make([]devNode, c.nodeCount()+int(c.Gateways))
 	d.flags = []string{"--fake-model=" + fakeModel, "--model=" + c.Model, "--model-name=" + c.ModelName}
 	d.cfg.DataDir = filepath.Join(d.dir, d.name(0))
 	front := d.proxy()
@@ -94,7 +95,8 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 		return err
 	}
 	serve := ServeCmd{Flags: c.Flags}
-	serve.DataDir, serve.ListenWS = d.cfg.DataDir, listener.Addr().String()
+	serve.DataDir = d.cfg.DataDir
+	serve.ListenWS = listener.Addr().String()
 	links := "  " + d.url + "\n\n" + serve.signInHint(d.cfg) + codesHint(d.url)
 	if tenant := demoTenantOf(d.cfg, d.out); tenant != "" {
 		links = d.signInLinks(front, tenant) + "\nOr sign up at " + signInAddress(d.url) + " with any email address. The code will appear here.\n"
@@ -194,7 +196,10 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 	cmd := exec.CommandContext(ctx, ownExecutable(), append(slices.Concat(os.Args[1:], d.flags), "--behind", d.url, "--data-dir", dir,
 		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+d.name(i),
 		"--set", "payments.fake_url="+d.cfg.Payments.FakeURL)...)
-	cmd.Args[0], cmd.Env, cmd.Stderr, cmd.SysProcAttr = os.Args[0], append(os.Environ(), environ...), log, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Args[0] = os.Args[0]
+	cmd.Env = append(os.Environ(), environ...)
+	cmd.Stderr = log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if i >= d.nodeCount {
 		cmd.Args = append(cmd.Args, "--as-gateway")
 		cmd.Env = append(cmd.Env, "KITH_CLUSTER__JOIN="+d.gatewayJoin)
@@ -233,7 +238,8 @@ func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
 		ready := false
 		if admin.Addr != "" {
 			ready = isReady(ctx, admin.Addr)
-			if its := (cluster.Status{}); i < d.nodeCount && (ready && !fromReady || s.Node == "") && admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
+			if its := (cluster.Status{}); i < d.nodeCount && (ready && !fromReady || s.Node == "") &&
+				admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
 				s = its
 				fromReady = ready
 			}
@@ -331,7 +337,8 @@ func (d *devCluster) statusTable(s cluster.Status) string {
 				more = fmt.Sprintf("%3d clients   %s", seen.Connections, p.paint(faint, "feed from "+seen.Feed))
 			}
 		}
-		text += fmt.Sprintf("  %s  %-*s  %s  %s\n", p.paint(cyan, fmt.Sprint(i+1)), width, d.name(i), setColumn(s, d.name(i))+p.paint(colour, fmt.Sprintf("%-8s", state)), more)
+		text += fmt.Sprintf("  %s  %-*s  %s  %s\n", p.paint(cyan, fmt.Sprint(i+1)), width, d.name(i),
+			setColumn(s, d.name(i))+p.paint(colour, fmt.Sprintf("%-8s", state)), more)
 	}
 	leader := "the leader"
 	if d.nodeCount > devNodes {
@@ -339,7 +346,9 @@ func (d *devCluster) statusTable(s cluster.Status) string {
 	} else if s.Spare < 0 { // Replace the operator-oriented verdict with a simpler one.
 		s.Verdict = "No quorum. New messages are queued until a second node is running."
 	}
-	return text + "\n  " + s.Verdict + "\n\n" + p.paint(cyan, fmt.Sprintf("  k: kill %s   1 to %d: kill or start that process   q: quit", leader, len(d.nodes))) + "\n"
+	return text + "\n  " + s.Verdict + "\n\n" +
+		p.paint(cyan, fmt.Sprintf("  k: kill %s   1 to %d: kill or start that process   q: quit", leader, len(d.nodes))) +
+		"\n"
 }
 
 // show prints lines above the status table. A nonempty board replaces the table.

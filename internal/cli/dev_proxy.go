@@ -25,7 +25,11 @@ func (d *devCluster) proxy() *http.ServeMux {
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "nodes" },
 		Transport: &http.Transport{DialContext: d.dial, DisableKeepAlives: true, DisableCompression: true}, FlushInterval: -1,
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
-			http.Error(w, "No server responded. At least 2 of the 3 nodes in each set must be running, and a gateway if you use gateways.", http.StatusServiceUnavailable)
+			http.Error(
+				w,
+				"No server responded. At least 2 of the 3 nodes in each set must be running, and a gateway if you use gateways.",
+				http.StatusServiceUnavailable,
+			)
 		},
 	})
 	mux.HandleFunc(signin.MailboxPath, func(w http.ResponseWriter, r *http.Request) { // Serve the combined codes of all nodes.

@@ -28,7 +28,11 @@ func TestDev_KeepsRunningIfDemoFails(t *testing.T) {
 func TestDev_ShowsCodesOnlyIfPrivate(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
-	s.Post(t, "SignIn.SendCode", `{"installation":{"secret":"twenty-two or more characters"},"to":"ann@example.org"}`).Want(t, 404, "code_delivery_not_supported")
+	s.Post(
+		t,
+		"SignIn.SendCode",
+		`{"installation":{"secret":"twenty-two or more characters"},"to":"ann@example.org"}`,
+	).Want(t, 404, "code_delivery_not_supported")
 	resp, err := servertest.HTTPClient.Get(s.HTTPURL() + signin.MailboxPath)
 	must(t, err)
 	must(t, resp.Body.Close())

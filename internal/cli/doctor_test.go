@@ -69,7 +69,8 @@ func TestDoctor_FindsProxyMistakes(t *testing.T) {
 		proxy := httptest.NewUnstartedServer(nil)
 		s := startServer(t, t.TempDir(), "public_url=http://"+proxy.Listener.Addr().String(), "trusted_proxies="+c.trusted)
 		proxy.Config.Handler = &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-			r.Out.URL.Scheme, r.Out.URL.Host = "http", s.WebSocketAddr()
+			r.Out.URL.Scheme = "http"
+			r.Out.URL.Host = s.WebSocketAddr()
 			r.Out.Header.Set(forwardedFor, "203.0.113.7")
 			c.mistake(r.In, r.Out)
 		}}

@@ -186,7 +186,9 @@ func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.Encryp
 		return []string{k.ID, state, sizeText(k.Store), sizeText(k.Index), sizeText(k.RaftLog)}
 	})
 	if s.PlaintextFiles > 0 {
-		warnings = append(warnings, fmt.Sprintf("Uploaded files that are not encrypted: %d (%s). Run kith files check --encrypt.", s.PlaintextFiles, humanize.IBytes(s.PlaintextBytes)))
+		warnings = append(warnings, fmt.Sprintf(
+			"Uploaded files that are not encrypted: %d (%s). Run kith files check --encrypt.",
+			s.PlaintextFiles, humanize.IBytes(s.PlaintextBytes)))
 	}
 	if s.RotationError != "" {
 		warnings = append(warnings, "The rotation failed, and will be retried: "+s.RotationError)

@@ -185,11 +185,15 @@ func startKillable(t *testing.T, dir, configFile string) *killableServer {
 	for _, setting := range servertest.Flags(dir, "tenants.demo.profile=bench").Set {
 		cmd.Args = append(cmd.Args, "--set", setting)
 	}
-	cmd.Env, cmd.Stderr = append(os.Environ(), "RUN_AS_KITH=1"), t.Output()
+	cmd.Env = append(os.Environ(), "RUN_AS_KITH=1")
+	cmd.Stderr = t.Output()
 	out, err := cmd.StdoutPipe()
 	must(t, err)
 	must(t, cmd.Start())
-	p := &killableServer{kill: func() { _, _ = cmd.Process.Kill(), cmd.Wait() }} // It may have exited already.
+	p := &killableServer{kill: func() {
+		_ = cmd.Process.Kill() // It may have exited already.
+		_ = cmd.Wait()
+	}}
 	t.Cleanup(p.kill)
 	var ready struct{ HTTP, Internal string }
 	must(t, json.NewDecoder(out).Decode(&ready))
@@ -217,7 +221,13 @@ func TestEncryptionRotate_ResumesAfterKill(t *testing.T) {
 		must(t, err)
 		servertest.Eventually(t, "the rotation progresses", func() bool {
 			text := fmt.Sprint("message ", len(want))
-			reply, err := client.Post(t.Context(), p.url, token, "Messages.Send", fmt.Appendf(nil, `{"conversation_id":%s,"content":{"text":{"text":%q}}}`, chat, text))
+			reply, err := client.Post(
+				t.Context(),
+				p.url,
+				token,
+				"Messages.Send",
+				fmt.Appendf(nil, `{"conversation_id":%s,"content":{"text":{"text":%q}}}`, chat, text),
+			)
 			must(t, err)
 			var sent struct{ Seq uint64 }
 			must(t, json.Unmarshal(reply, &sent))

@@ -65,7 +65,8 @@ func (c *EraseCmd) Execute(in io.Reader, out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, done)
 	}
-	_, err = fmt.Fprintf(out, "%s was erased at %s. Entities notified to delete related data: %d.\n", printable(c.User), done.At.Local().Format(time.DateTime), done.Places)
+	_, err = fmt.Fprintf(out, "%s was erased at %s. Entities notified to delete related data: %d.\n",
+		printable(c.User), done.At.Local().Format(time.DateTime), done.Places)
 	return err
 }
 

@@ -51,7 +51,14 @@ func (c *FeedCmd) Run() error {
 	if err != nil {
 		return err
 	}
-	f := &logReplay{cmd: c, tokens: newSigner(cfg), out: os.Stdout, present: map[string]*client.Client{}, people: map[string]bool{}, run: fmt.Sprint(time.Now().UnixNano())}
+	f := &logReplay{
+		cmd:     c,
+		tokens:  newSigner(cfg),
+		out:     os.Stdout,
+		present: map[string]*client.Client{},
+		people:  map[string]bool{},
+		run:     fmt.Sprint(time.Now().UnixNano()),
+	}
 	defer f.disconnect()
 	if err := f.create(); err != nil {
 		return errors.Join(err, file.Close())

@@ -60,7 +60,13 @@ func (c *FilesCheckCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *FilesCheckCmd) Execute(out io.Writer) error {
 	var done files.CheckResult
-	err := c.call(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read, Encrypt: c.Encrypt}, &done)
+	err := c.call(
+		context.Background(),
+		http.MethodPost,
+		"/admin/files/check",
+		httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read, Encrypt: c.Encrypt},
+		&done,
+	)
 	switch {
 	case err != nil:
 	case c.JSON:

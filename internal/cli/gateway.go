@@ -72,6 +72,8 @@ func (c *GatewayCmd) printBanner(out io.Writer, g *server.Gateway) error {
 	if c.JSON {
 		return json.NewEncoder(out).Encode(w)
 	}
-	_, err := fmt.Fprintf(out, "The gateway %s is ready.\n\n  HTTP       %s\n  WebSocket  %s\n  Health     %s/readyz\n", g.Cluster.Name(), w.HTTP, w.WebSocket, w.Internal)
+	_, err := fmt.Fprintf(out,
+		"The gateway %s is ready.\n\n  HTTP       %s\n  WebSocket  %s\n  Health     %s/readyz\n", g.Cluster.Name(),
+		w.HTTP, w.WebSocket, w.Internal)
 	return err
 }

@@ -316,7 +316,16 @@ func (c *LoadFilesCmd) Run() error {
 	case c.Duration < time.Second || c.Warmup < 0 || c.Stored < 0:
 		return usage("--duration must be at least 1s, and --warmup and --stored must not be negative")
 	}
-	plan := loadtest.Plan{Kind: "files", Users: c.Users, Size: int(size), Images: c.Images, Width: c.Width, Stored: c.Stored, Duration: c.Duration, Warmup: c.Warmup}
+	plan := loadtest.Plan{
+		Kind:     "files",
+		Users:    c.Users,
+		Size:     int(size),
+		Images:   c.Images,
+		Width:    c.Width,
+		Stored:   c.Stored,
+		Duration: c.Duration,
+		Warmup:   c.Warmup,
+	}
 	// Transfers may use half of the HTTP connections, and a stricter per-user limit applies once half of
 	// that share is in use. Allow four times the need to stay below both thresholds.
 	conns := 4 * (c.Users + features.FileConnections)
@@ -391,7 +400,16 @@ func (c *LoadTribeCmd) Run() error {
 	case c.Size < 1 || c.Size > 1000:
 		return usage("--size must be from 1 to 1000 (the maximum comment length)")
 	}
-	return c.run(loadtest.Plan{Kind: "tribe", Members: c.Members, Online: c.Online, Posts: c.Posts, Comments: c.Comments, Size: c.Size, Duration: c.Duration}, inprocess.Tribe)
+	plan := loadtest.Plan{
+		Kind:     "tribe",
+		Members:  c.Members,
+		Online:   c.Online,
+		Posts:    c.Posts,
+		Comments: c.Comments,
+		Size:     c.Size,
+		Duration: c.Duration,
+	}
+	return c.run(plan, inprocess.Tribe)
 }
 
 // LoadSearchCmd measures indexing and search.

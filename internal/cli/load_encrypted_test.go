@@ -15,7 +15,8 @@ func TestLoadDirect_EncryptedAcknowledgesDelivery(t *testing.T) {
 	}
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.encrypt_directs=true")
-	if code := runLoadCommand(t, "direct --encrypted --users 2 --inflight 1 --warmup 0s --duration 1s --addr %s --internal %s --data-dir %s --set tenants.demo.profile=bench",
+	if code := runLoadCommand(t,
+		"direct --encrypted --users 2 --inflight 1 --warmup 0s --duration 1s --addr %s --internal %s --data-dir %s --set tenants.demo.profile=bench",
 		s.WebSocketAddr(), s.InternalPort.Addr(), s.Dir); code != exit.Held {
 		t.Fatalf("the exit code is %d, want 0", code)
 	}

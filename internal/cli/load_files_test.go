@@ -38,7 +38,8 @@ func TestLoadFiles_MeasuresDocumentsAndImages(t *testing.T) {
 		wantObjectiveFigures(t, "files", report)
 		var table bytes.Buffer
 		must(t, report.WriteTable(&table, false))
-		if r := report.Details.(*features.FilesReport); r.Files == 0 || r.TextP50Ms == nil || r.PeakRSS == nil || !strings.Contains(table.String(), "was downloaded and matched its upload") {
+		if r := report.Details.(*features.FilesReport); r.Files == 0 || r.TextP50Ms == nil || r.PeakRSS == nil ||
+			!strings.Contains(table.String(), "was downloaded and matched its upload") {
 			t.Errorf("the report is\n%s", table.String())
 		}
 		s.AwaitSettled()
@@ -66,7 +67,11 @@ func TestLoadFiles_DetectsWrongByte(t *testing.T) {
 	defer between.Close()
 	server := s.loadTarget(t)
 	server.HTTP = between.URL
-	if _, err := features.Files(t.Context(), server, loadtest.Plan{Users: 2, Size: 100_000, Duration: time.Second}); err == nil || !strings.Contains(err.Error(), "does not match the upload") {
+	if _, err := features.Files(t.Context(), server, loadtest.Plan{
+		Users:    2,
+		Size:     100_000,
+		Duration: time.Second,
+	}); err == nil || !strings.Contains(err.Error(), "does not match the upload") {
 		t.Errorf("the error is %v, want the wrong byte", err)
 	}
 }

@@ -18,7 +18,11 @@ func TestLoadNodes_SurvivesNodeLoss(t *testing.T) {
 	a, b, c := startCluster(t)
 	addrs := []string{a.WebSocketAddr(), b.WebSocketAddr(), c.WebSocketAddr()}
 	direct := LoadDirectCmd{
-		loadFlags:    loadFlags{Addr: strings.Join(addrs, ","), DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
+		loadFlags: loadFlags{
+			Addr:        strings.Join(addrs, ","),
+			DataDir:     a.Dir,
+			reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true},
+		},
 		messageFlags: messageFlags{InFlight: 4, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{Nodes: 1}, Users: 2,
 	}
 	must(t, direct.Run())
@@ -56,7 +60,12 @@ func TestLoadNodes_WarnsOfPartialUsage(t *testing.T) {
 	t.Parallel()
 	a, b, _ := startCluster(t)
 	direct := LoadDirectCmd{
-		loadFlags:    loadFlags{Addr: a.WebSocketAddr(), Internal: a.adminFlags().Addr, DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
+		loadFlags: loadFlags{
+			Addr:        a.WebSocketAddr(),
+			Internal:    a.adminFlags().Addr,
+			DataDir:     a.Dir,
+			reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true},
+		},
 		messageFlags: messageFlags{InFlight: 1, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{Nodes: 1}, Users: 2,
 	}
 	must(t, direct.Run())

@@ -38,7 +38,8 @@ func TestLoadResults_SaveShowAndDiff(t *testing.T) {
 		if seconds > 32 {
 			t.Fatalf("the result has no series %v", lacking)
 		}
-		if code := runLoadCommand(t, "direct --users 2 --inflight 1 --warmup 200ms --duration %ds --addr %s --internal %s --data-dir %s --set tenants.demo.profile=bench --json %s",
+		if code := runLoadCommand(t,
+			"direct --users 2 --inflight 1 --warmup 200ms --duration %ds --addr %s --internal %s --data-dir %s --set tenants.demo.profile=bench --json %s",
 			seconds, s.WebSocketAddr(), s.InternalPort.Addr(), s.Dir, a); code != exit.Held {
 			t.Fatalf("the exit code is %d, want 0", code)
 		}
@@ -51,7 +52,9 @@ func TestLoadResults_SaveShowAndDiff(t *testing.T) {
 			t.Errorf("the parameters are %s, want also the defaults, and a setting without its value", got)
 		}
 	}
-	if shown, compared := runLoadCommand(t, "show %s --csv %[1]s.csv --html %[1]s.html", a), runLoadCommand(t, "diff %s %[1]s --html %[1]s.diff", a); shown+compared != exit.Held {
+	shown := runLoadCommand(t, "show %s --csv %[1]s.csv --html %[1]s.html", a)
+	compared := runLoadCommand(t, "diff %s %[1]s --html %[1]s.diff", a)
+	if shown+compared != exit.Held {
 		t.Fatalf("the exit codes are %d and %d, want 0", shown, compared)
 	}
 	for file, want := range map[string]string{".csv": "figure,p99.9,", ".html": "Latency by percentile", ".diff": "B: delivery latency"} {

@@ -127,7 +127,15 @@ func (c *LoadSocketsCmd) Run() error {
 		return err
 	}
 	codec := simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
-	return c.measure(loadtest.Plan{Kind: "sockets", Connections: connections, Rate: c.Rate, Warmup: c.Warmup, Duration: c.Duration, Codec: codec}, perNode, all.Hold, set...)
+	plan := loadtest.Plan{
+		Kind:        "sockets",
+		Connections: connections,
+		Rate:        c.Rate,
+		Warmup:      c.Warmup,
+		Duration:    c.Duration,
+		Codec:       codec,
+	}
+	return c.measure(plan, perNode, all.Hold, set...)
 }
 
 // evenShare returns the average number of connections per node at which no node is likely to exceed room.

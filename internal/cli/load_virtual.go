@@ -59,6 +59,16 @@ func (c *LoadVirtualCmd) Run() error {
 	}
 	plan := loadtest.Plan{Kind: "virtual", Users: c.Users, Senders: c.Senders, Stored: c.Stored, Messages: c.Messages, InFlight: c.InFlight, Size: c.Size}
 	return c.run(plan, func(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Report, error) {
-		return inprocess.Virtual(ctx, inprocess.VirtualPlan{Plan: p, FewUsers: fewUsers, FewSenders: fewSenders, FewStored: fewStored, EntityBytes: entities}, version)
+		return inprocess.Virtual(
+			ctx,
+			inprocess.VirtualPlan{
+				Plan:        p,
+				FewUsers:    fewUsers,
+				FewSenders:  fewSenders,
+				FewStored:   fewStored,
+				EntityBytes: entities,
+			},
+			version,
+		)
 	})
 }

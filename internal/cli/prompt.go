@@ -38,7 +38,8 @@ func (p *prompter) askOptional(value *string, q question) {
 	}
 	p.ask(value, q)
 	if *value == "" {
-		*value, p.err = q.defaultValue, nil
+		*value = q.defaultValue
+		p.err = nil
 	}
 }
 

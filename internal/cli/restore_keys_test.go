@@ -140,7 +140,10 @@ func TestRestore_NeedsTwoOfThreeHolders(t *testing.T) {
 	a := randomKeyFile(t)
 	b := randomKeyFile(t)
 	c := randomKeyFile(t)
-	flags := StoreFlags{Set: []string{"encryption.threshold=2", "encryption.holders.a.file=" + a, "encryption.holders.b.file=" + b, "encryption.holders.c.file=" + c}}
+	flags := StoreFlags{Set: []string{
+		"encryption.threshold=2", "encryption.holders.a.file=" + a, "encryption.holders.b.file=" + b,
+		"encryption.holders.c.file=" + c,
+	}}
 	f := newBackupFixture(t, flags.Set...)
 	f.Close(t)
 	must(t, errors.Join(os.RemoveAll(f.Dir), os.Remove(a)))
@@ -178,7 +181,12 @@ func TestRestore_ExplainsKeyProblems(t *testing.T) {
 	must(t, os.Truncate(first, 100))
 	mustRestore(t, RestoreCmd{Src: f.backup, UnlockFlags: saved})
 	must(t, os.Truncate(filepath.Join(meta, "signing-keys"), 50))
-	servertest.WantError(t, "restore", (&RestoreCmd{Src: f.backup, Dest: t.TempDir(), UnlockFlags: saved}).Execute(io.Discard, io.Discard), "cannot read the signing keys")
+	servertest.WantError(
+		t,
+		"restore",
+		(&RestoreCmd{Src: f.backup, Dest: t.TempDir(), UnlockFlags: saved}).Execute(io.Discard, io.Discard),
+		"cannot read the signing keys",
+	)
 	mustRestore(t, RestoreCmd{Src: f.backup, UnlockFlags: saved, NoVerify: true})
 
 	must(t, os.Truncate(second, 100))

@@ -74,7 +74,11 @@ func TestSalvage_CanUseOlderRows(t *testing.T) {
 		must(t, errors.Join(err, spoil(tables[len(tables)-1])))
 
 		to := t.TempDir()
-		if err := (&RestoreCmd{Src: s.Dir, Dest: t.TempDir(), Salvage: true}).Execute(io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "--older") {
+		if err := (&RestoreCmd{
+			Src:     s.Dir,
+			Dest:    t.TempDir(),
+			Salvage: true,
+		}).Execute(io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "--older") {
 			t.Errorf("the table %s; a salvage: %v, want a failure that names --older", name, err)
 		}
 		must(t, (&RestoreCmd{Src: s.Dir, Dest: to, Salvage: true, Older: true}).Execute(io.Discard, io.Discard))

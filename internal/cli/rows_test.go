@@ -62,7 +62,8 @@ func TestRows_PrintsDecodedRows(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &row); err != nil || row.Table != "Reaction" || row.Key["member"] != "2" || row.Row.Emoji[0] != "👍" {
 		t.Errorf("as JSON a reaction is %s (%v)", out, err)
 	}
-	if out, _ := runRows(t, RowsCmd{Entity: "u:ann", Dir: dir, Most: 100, Table: "Dialog"}); !strings.HasPrefix(out, "Dialog conversation="+conversation.String()+" {") {
+	if out, _ := runRows(t, RowsCmd{Entity: "u:ann", Dir: dir, Most: 100, Table: "Dialog"}); !strings.HasPrefix(out,
+		"Dialog conversation="+conversation.String()+" {") {
 		t.Errorf("ann has the dialogs %q", out)
 	}
 	if out, notes := runRows(t, RowsCmd{Entity: "u:eve", Dir: dir, Most: 100}); out != "" || notes != "u:eve has no matching rows\n" {

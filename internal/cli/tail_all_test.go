@@ -23,7 +23,9 @@ func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 	}
 	watch := func(c TailCmd) (out, notes *lineWriter) {
 		t.Helper()
-		c.All, c.Since, c.Addr = true, -1, s.adminFlags().Addr
+		c.All = true
+		c.Since = -1
+		c.Addr = s.adminFlags().Addr
 		out, notes, _ = startTail(t, c)
 		notes.next(t) // It has begun.
 		return out, notes
@@ -32,7 +34,8 @@ func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 	asJSON, _ := watch(TailCmd{JSON: true})
 	s.SendText(t, "ann", conversation, "canary")
 	line := plain.next(t)
-	if _, err := time.Parse(clock, line[:len(clock)]); err != nil || strings.Join(strings.Fields(line[len(clock):]), " ") != "c:"+conversation.String()+" ann message sent" {
+	if _, err := time.Parse(clock, line[:len(clock)]); err != nil ||
+		strings.Join(strings.Fields(line[len(clock):]), " ") != "c:"+conversation.String()+" ann message sent" {
 		t.Errorf("the line is %q", line)
 	}
 	var got map[string]any

@@ -163,7 +163,12 @@ func TestTail_ErrorsAndExitCodes(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{"c:" + conversation.String(), s.userFlags("eve", s.WebSocketAddr()), exitRefused, "log c:" + conversation.String() + " does not exist, or you do not have access to it"},
+		{
+			"c:" + conversation.String(),
+			s.userFlags("eve", s.WebSocketAddr()),
+			exitRefused,
+			"log c:" + conversation.String() + " does not exist, or you do not have access to it",
+		},
 		{"u:bob", ann, exitRefused, "log u:bob does not exist, or you do not have access to it"},
 		{"c:17", ClientFlags{Addr: s.WebSocketAddr(), Token: "x"}, exitRefused, "unauthorized: "},
 		{"c:hello", ann, exitUsage, "is invalid; use c:<conversation id> with a numeric ID"},
@@ -228,12 +233,21 @@ func TestTail_FormatsEvents(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, want string }{
 		{`{"type":"MessageSent","seq":7,"by":"ann","body":{"content":{"text":{"text":"hi"}},"edited_at":5}}`, "      7  ann hi (edited)"},
-		{`{"type":"MessageSent","seq":7,"by":"ann","body":{"content":{"text":{"text":"hi"}},"forwarded":{"by":"bob","at":5}}}`, "      7  ann hi (forwarded, by bob)"},
+		{
+			`{"type":"MessageSent","seq":7,"by":"ann","body":{"content":{"text":{"text":"hi"}},"forwarded":{"by":"bob","at":5}}}`,
+			"      7  ann hi (forwarded, by bob)",
+		},
 		{`{"type":"MessageSent","seq":7,"by":"ann","body":{}}`, "      7  ann (edited while you were away)"},
 		{`{"type":"MessageSent","seq":7,"by":"ann","body":{"revoked":true}}`, "      7  ann (revoked)"},
-		{`{"type":"MessageSent","seq":7,"by":"ann","body":{"content":{"location":{"latitude":1.5,"name":"here"}}}}`, "      7  ann [location] latitude=1.5 name=here"},
+		{
+			`{"type":"MessageSent","seq":7,"by":"ann","body":{"content":{"location":{"latitude":1.5,"name":"here"}}}}`,
+			"      7  ann [location] latitude=1.5 name=here",
+		},
 		{`{"type":"Hole","seq":7,"body":{"from":3,"through":7}}`, "      7  events 3 to 7 are hidden from you"},
-		{`{"type":"SomethingNew","seq":7,"by":"ann","body":{"b":[1,{"c":"x"}],"a":9007199254740993}}`, "      7  ann something new a=9007199254740993 b=1, {c=x}"},
+		{
+			`{"type":"SomethingNew","seq":7,"by":"ann","body":{"b":[1,{"c":"x"}],"a":9007199254740993}}`,
+			"      7  ann something new a=9007199254740993 b=1, {c=x}",
+		},
 		{`{"type":"Typing","by":"ann","body":{}}`, "      ·  ann typing"},
 	} {
 		var out bytes.Buffer

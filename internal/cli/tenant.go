@@ -279,7 +279,8 @@ func (f *TenantFlags) issue(out io.Writer, action string, req any) error {
 	if f.JSON {
 		return printJSON(out, c)
 	}
-	_, err := fmt.Fprintf(out, "Tenant:         %s\nApp key:        %s\nClient ID:      %s\nClient secret:  %s\n\nSave the secret now. It is not shown again.\n",
+	_, err := fmt.Fprintf(out,
+		"Tenant:         %s\nApp key:        %s\nClient ID:      %s\nClient secret:  %s\n\nSave the secret now. It is not shown again.\n",
 		c.Tenant, c.AppKey, c.ClientID, c.ClientSecret)
 	return err
 }

@@ -65,7 +65,13 @@ func (c *CallbackAddCmd) Execute(out io.Writer) error {
 		return usage(c.Timeout + " is not a valid timeout; use a value such as 200ms or 2s")
 	}
 	req := httpapi.AddCallbackRequest{
-		Tenant: c.Name, Kind: c.Kind, URL: c.Endpoint, TimeoutMs: timeout.Milliseconds(), OnFailure: c.OnFailure, Offline: c.Offline, InsecureURLs: c.InsecureURLs,
+		Tenant:       c.Name,
+		Kind:         c.Kind,
+		URL:          c.Endpoint,
+		TimeoutMs:    timeout.Milliseconds(),
+		OnFailure:    c.OnFailure,
+		Offline:      c.Offline,
+		InsecureURLs: c.InsecureURLs,
 	}
 	var added httpapi.CallbackCredentials
 	if err := c.call(context.Background(), http.MethodPost, "/admin/tenants/callbacks/add", req, &added); err != nil {

@@ -52,7 +52,15 @@ func (c *TenantUsageCmd) Execute(out io.Writer) error {
 	fmt.Fprintln(out)
 	const head = "DATE\tMESSAGES\tREQUESTS\tWRITTEN\tPEAK CONNECTIONS\tACTIVE USERS\tREJECTED"
 	return printTable(out, slices.DeleteFunc(u.Days, httpapi.UsageDay.IsIdle), "no usage in this period", head, func(d httpapi.UsageDay) []string {
-		return []string{d.Date, commas(d.Messages), commas(d.Requests), humanize.IBytes(d.Bytes), commas(d.PeakConnections), commas(d.ActiveUsers), commas(d.Rejected)}
+		return []string{
+			d.Date,
+			commas(d.Messages),
+			commas(d.Requests),
+			humanize.IBytes(d.Bytes),
+			commas(d.PeakConnections),
+			commas(d.ActiveUsers),
+			commas(d.Rejected),
+		}
 	})
 }
 

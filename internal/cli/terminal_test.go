@@ -10,7 +10,10 @@ func TestTerminal_ColoursJSONWithoutChangingIt(t *testing.T) {
 	t.Parallel()
 	text := "{\n  \"a\": \"x \\\" y\\\\\",\n  \"b\": [\n    1,\n    true,\n    null\n  ],\n  \"c\": {}\n}\n"
 	got := string(palette{true}.json([]byte(text)))
-	for _, want := range []string{"\x1b[34m\"a\"\x1b[0m: ", "\x1b[32m\"x \\\" y\\\\\"\x1b[0m,", "\x1b[33m1\x1b[0m,", "\x1b[33mtrue\x1b[0m", "\x1b[33mnull\x1b[0m"} {
+	for _, want := range []string{
+		"\x1b[34m\"a\"\x1b[0m: ", "\x1b[32m\"x \\\" y\\\\\"\x1b[0m,", "\x1b[33m1\x1b[0m,", "\x1b[33mtrue\x1b[0m",
+		"\x1b[33mnull\x1b[0m",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in %q", want, got)
 		}

@@ -37,7 +37,10 @@ func runToken(t *testing.T, now time.Time, args ...string) (string, error) {
 func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 	t.Helper()
 	now = time.Unix(1_800_000_000, 0)
-	path = servertest.ConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n")
+	path = servertest.ConfigFile(
+		t,
+		"data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n",
+	)
 	c, err := config.Load(config.Flags{File: path}, nil)
 	must(t, err)
 	tenants := map[string]*auth.Tenant{}

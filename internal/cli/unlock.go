@@ -37,7 +37,9 @@ func (f UnlockFlags) unlock(cfg config.Config, dir, dest string) (s unlockedStor
 		return s, err
 	}
 	meta := filepath.Join(dir, backup.MetaDir)
-	s.Dir, s.isBackup, s.dataDir = dir, pathExists(meta), dataDirAround(dir)
+	s.Dir = dir
+	s.isBackup = pathExists(meta)
+	s.dataDir = dataDirAround(dir)
 	if encrypted, err := storage.IsEncrypted(dir); !encrypted {
 		return s, err
 	}

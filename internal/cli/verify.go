@@ -127,7 +127,8 @@ func (c *VerifyCmd) report(cfg config.Config, dir, name string, out, terminal io
 			note += "This store has only shards " + report.Shards + ". To check all replica sets together, verify a backup.\n"
 		}
 		all := report.Counts
-		_, err = fmt.Fprintf(out, "%s%s: %s, %s, %s, %s, %s pending, %s; problems: %d\n", note, name, plural(all.Entities, "entity"), plural(all.Events, "event"),
+		_, err = fmt.Fprintf(out, "%s%s: %s, %s, %s, %s, %s pending, %s; problems: %d\n", note, name,
+			plural(all.Entities, "entity"), plural(all.Events, "event"),
 			plural(all.Rows, "row"), plural(all.Timers, "timer"), plural(all.Tells, "tell"), plural(all.DeadLetters, "dead letter"), n)
 	}
 	switch {

@@ -35,7 +35,12 @@ func inconsistentDataDir(t *testing.T) string {
 	key = entity.Key(append(key, byte(pb.Kind_CONVERSATION))).U64(ref.ID)
 	log := slices.Concat(key, entity.Key{1}.U64(1))
 	strange := slices.Concat(key, []byte{0xEF, 0xFF})
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), Keys: s.Config.Keyring, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{
+		Dir:       filepath.Join(dir, datadir.Store),
+		Keys:      s.Config.Keyring,
+		MustExist: true,
+		Logger:    slog.New(slog.DiscardHandler),
+	})
 	must(t, err)
 	must(t, db.Commit([]entity.Write{{Key: log}, {Key: strange, Val: []byte{}}}))
 	must(t, db.Close())
@@ -50,7 +55,11 @@ func TestVerify_ReportsDamageAndBlocksRestore(t *testing.T) {
 	if err == nil || err.Error() != "the store has 2 problems" || ExitCode(err) != exitError {
 		t.Errorf("kith verify = %v\n%s", err, out.String())
 	}
-	for _, want := range []string{": events 1 to 1 are missing\n", ": it has a row of the table 0x6fff, which this program does not know\n", "; problems: 2\n"} {
+	for _, want := range []string{
+		": events 1 to 1 are missing\n",
+		": it has a row of the table 0x6fff, which this program does not know\n",
+		"; problems: 2\n",
+	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in\n%s", want, out.String())
 		}

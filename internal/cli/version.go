@@ -43,6 +43,7 @@ func (c *VersionCmd) Execute(out io.Writer) error {
 			commit += " from " + build.Committed
 		}
 	}
-	_, err := fmt.Fprintf(out, "kith %s (%s, %s/%s, storage format %d%s)\n", build.Version, build.Go, runtime.GOOS, runtime.GOARCH, storage.FormatVersion, commit)
+	_, err := fmt.Fprintf(out, "kith %s (%s, %s/%s, storage format %d%s)\n", build.Version, build.Go, runtime.GOOS,
+		runtime.GOARCH, storage.FormatVersion, commit)
 	return err
 }

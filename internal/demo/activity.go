@@ -32,7 +32,8 @@ const (
 func (t *Town) watch(ctx context.Context) error {
 	defer t.after(watchEvery, t.watch)
 	t.report(ctx, t.greetNewcomers(ctx))
-	watch, visitors := t.mainGroup.With[0], t.visitors()
+	watch := t.mainGroup.With[0]
+	visitors := t.visitors()
 	there := &pb.GetPeopleResponse{}
 	if err := t.callHTTP(ctx, t.people[watch], "People.Get", &pb.GetPeopleRequest{UserIds: visitors, ConversationId: t.mainGroup.id}, there); err != nil {
 		return err
@@ -48,7 +49,15 @@ func (t *Town) watch(ctx context.Context) error {
 	case !quiet && !t.awake:
 		t.awake = true
 		t.active = time.Now()
-		for _, do := range []func(context.Context) error{t.startScene, t.rotateOnline, t.declineCalls, t.syncDevices, t.follow, t.moveResident, t.stageEncounter} {
+		for _, do := range []func(context.Context) error{
+			t.startScene,
+			t.rotateOnline,
+			t.declineCalls,
+			t.syncDevices,
+			t.follow,
+			t.moveResident,
+			t.stageEncounter,
+		} {
 			t.after(0, do)
 		}
 	}

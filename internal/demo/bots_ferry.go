@@ -82,7 +82,8 @@ func pressFerryButton(ctx context.Context, api *bot.Bot, q *models.CallbackQuery
 	} else if m := q.Message.Message; m != nil {
 		edit := &bot.EditMessageTextParams{ChatID: m.Chat.ID, MessageID: m.ID, ParseMode: models.ParseModeHTML, Text: ferryMenuText, ReplyMarkup: ferryMenu()}
 		if action == "route" {
-			edit.Text, edit.ReplyMarkup = route.timetable(), route.buttons()
+			edit.Text = route.timetable()
+			edit.ReplyMarkup = route.buttons()
 		}
 		_, editErr = api.EditMessageText(ctx, edit)
 	}

@@ -40,7 +40,14 @@ func handleShopUpdate(ctx context.Context, api *bot.Bot, u *models.Update) (err 
 	case u.PreCheckoutQuery != nil:
 		_, err = api.AnswerPreCheckoutQuery(ctx, &bot.AnswerPreCheckoutQueryParams{PreCheckoutQueryID: u.PreCheckoutQuery.ID, OK: true})
 	case m != nil && m.SuccessfulPayment != nil:
-		err = sendHTML(ctx, api, m, fmt.Sprintf("Thank you for ordering a T-shirt in size %s! Use /buy to order another.", m.SuccessfulPayment.InvoicePayload), nil)
+		err = sendHTML(
+			ctx,
+			api,
+			m,
+			fmt.Sprintf("Thank you for ordering a T-shirt in size %s! Use /buy to order another.",
+				m.SuccessfulPayment.InvoicePayload),
+			nil,
+		)
 	case expectsAnswer(m):
 		err = sendHTML(ctx, api, m, shopMenuText, shirtSizes)
 	}

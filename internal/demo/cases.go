@@ -91,7 +91,11 @@ func (t *Town) openAppeal(ctx context.Context) error {
 		return err
 	}
 	list := &pb.ListSanctionsResponse{}
-	if err := t.pollUntil(ctx, action{seller.ID, "Sanctions.List", &pb.ListSanctionsRequest{}, list}, func() bool { return len(list.Sanctions) > 0 }); err != nil {
+	if err := t.pollUntil(
+		ctx,
+		action{seller.ID, "Sanctions.List", &pb.ListSanctionsRequest{}, list},
+		func() bool { return len(list.Sanctions) > 0 },
+	); err != nil {
 		return err
 	}
 	appeal := &pb.AppealSanctionRequest{

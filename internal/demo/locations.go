@@ -41,7 +41,13 @@ func (t *Town) giveConsent(ctx context.Context, p *Person) error {
 	}
 	for _, c := range asked.Consents {
 		if !c.Given {
-			if err := t.call(ctx, p.ID, "Consents.Give", &pb.GiveConsentRequest{Purpose: c.Purpose, Version: c.Version}, &pb.GiveConsentResponse{}); err != nil {
+			if err := t.call(
+				ctx,
+				p.ID,
+				"Consents.Give",
+				&pb.GiveConsentRequest{Purpose: c.Purpose, Version: c.Version},
+				&pb.GiveConsentResponse{},
+			); err != nil {
 				return err
 			}
 		}

@@ -122,7 +122,8 @@ func (s *Script) readChatOption(c *Chat, l line) error {
 	case "tags":
 		c.Tags = strings.Split(value, ", ")
 	case "cover":
-		c.Cover, err = value, requireScene(l, value)
+		c.Cover = value
+		err = requireScene(l, value)
 	case "username":
 		c.Username = value
 	case "place":
@@ -237,7 +238,8 @@ func (s *Script) readAction(c *Chat, to *Line, l line) (actors []string, err err
 		if len(parts) != 3 || !webLink.MatchString(to.Text) {
 			return nil, l.errorf("a preview needs a link in the message, and \"scene | title | description\"")
 		}
-		to.Preview, err = &Preview{parts[0], parts[1], parts[2]}, requireScene(l, parts[0])
+		to.Preview = &Preview{parts[0], parts[1], parts[2]}
+		err = requireScene(l, parts[0])
 	case "sticker":
 		all := conversation.BuiltinStickers()
 		i := slices.IndexFunc(all, func(s *pb.Sticker) bool { return s.Emoji == to.Text })

@@ -227,7 +227,8 @@ func (t *Town) tokenOf(p *resident) (string, error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.token, p.issued = token, t.Now()
+	p.token = token
+	p.issued = t.Now()
 	return token, nil
 }
 

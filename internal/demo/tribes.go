@@ -206,7 +206,16 @@ func (t *Town) moveTribes(ctx context.Context) (err error) {
 	home := geo.At(*t.center, homeResolution).String()
 	for _, c := range t.tribes {
 		if c.id != 0 {
-			err = errors.Join(err, t.callHTTP(ctx, t.people[c.With[0]], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: c.id, Home: &home}, &pb.ChangeTribeResponse{}))
+			err = errors.Join(
+				err,
+				t.callHTTP(
+					ctx,
+					t.people[c.With[0]],
+					"Tribes.Change",
+					&pb.ChangeTribeRequest{ConversationId: c.id, Home: &home},
+					&pb.ChangeTribeResponse{},
+				),
+			)
 		}
 	}
 	return err

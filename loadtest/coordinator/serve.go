@@ -20,7 +20,8 @@ func Serve[Q, A any](ctx context.Context, in io.Reader, out io.Writer, now func(
 	say := func(l workerMessage) {
 		saying.Lock()
 		defer saying.Unlock()
-		l.Protocol, l.Now = protocol, now()
+		l.Protocol = protocol
+		l.Now = now()
 		if json.NewEncoder(out).Encode(l) != nil {
 			end() // The leader is gone.
 		}
@@ -58,7 +59,8 @@ func reply[Q, A any](ctx context.Context, question *Q, answer func(context.Conte
 		l.Answer, err = json.Marshal(a)
 	}
 	if err != nil {
-		l.Code, l.Error = exit.Of(err), err.Error()
+		l.Code = exit.Of(err)
+		l.Error = err.Error()
 	}
 	return l
 }

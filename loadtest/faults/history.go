@@ -80,7 +80,8 @@ func (h *history) keepSending(ctx context.Context, id int, n *node) {
 		op := porcupine.Operation{ClientId: id, Input: send(text), Call: h.now(), Return: never}
 		for ; ctx.Err() == nil; _ = loadtest.Sleep(ctx, h.pause) { // The condition checks ctx.
 			if h.call(ctx, n, "Messages.Send", sendRequest(c.id, text), resp) == nil {
-				op.Output, op.Return = resp.Seq-c.base, h.now()
+				op.Output = resp.Seq - c.base
+				op.Return = h.now()
 				break
 			}
 		}
@@ -130,7 +131,10 @@ func (c *chat) check(dir string, t *tally) error {
 	for _, op := range all {
 		if op.Input == (read{}) {
 			t.reads++
-		} else if t.sends++; op.Return == never {
+			continue
+		}
+		t.sends++
+		if op.Return == never {
 			t.unknown++
 		}
 	}

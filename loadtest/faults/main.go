@@ -91,7 +91,8 @@ func resolveFlags() error {
 		return errors.New("-sets must be 1, 2, 4 or 8")
 	}
 	if *splitKills > 0 {
-		*count, *setCount = 0, max(2, *setCount)
+		*count = 0
+		*setCount = max(2, *setCount)
 	}
 	if *setCount > 1 {
 		*gatewayCount = max(2, *gatewayCount)
@@ -136,7 +137,9 @@ func reexecInNamespaces(ctx context.Context) (kills int, err error) {
 		return 0, err
 	}
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", append(os.Args[1:], "-inside", dir, "-seed", fmt.Sprint(*seed))...)
-	cmd.Stdout, cmd.Stderr, cmd.Cancel = os.Stdout, os.Stderr, func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Run(); err != nil && ctx.Err() == nil {
 		return 0, fmt.Errorf("see %s for the injected faults and node logs", filepath.Join(dir, logName))
@@ -178,7 +181,8 @@ func run(ctx context.Context) (err error) {
 		server.Backends = serversOf(s.nodes)
 	}
 	r, err := s.load.End(ctx)
-	fmt.Printf("%d messages sent, %d acknowledged, %d delivered; lost %d, duplicated %d, reordered %d\n", r.Sent, r.Acked, r.Delivered, r.Lost, r.Duplicated, r.Reordered)
+	fmt.Printf("%d messages sent, %d acknowledged, %d delivered; lost %d, duplicated %d, reordered %d\n", r.Sent,
+		r.Acked, r.Delivered, r.Lost, r.Duplicated, r.Reordered)
 	if err == nil {
 		fmt.Printf("Client failovers: %+v\nThe stores are identical, and every node has the full history.\n", *r.Moves)
 	}

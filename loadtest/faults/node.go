@@ -78,7 +78,10 @@ func (tb *testbed) newProcess(name string) *node {
 	router := fmt.Sprintf("10.0.%d.1", number)
 	tb.must(os.WriteFile(n.network, nil, 0o600))
 	tb.run("unshare", "--net="+n.network, "true")
-	tb.runWithInput(fmt.Sprintf("link add name %[1]s up type veth peer name eth0 netns %s\naddress add %s/24 dev %[1]s\n", n.name, n.network, router), "ip", "-batch", "-")
+	tb.runWithInput(
+		fmt.Sprintf("link add name %[1]s up type veth peer name eth0 netns %s\naddress add %s/24 dev %[1]s\n",
+			n.name, n.network, router),
+		"ip", "-batch", "-")
 	tb.runWithInput(fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nroute add default via %s\n", n.ip, router),
 		"nsenter", "--net="+n.network, "ip", "-batch", "-")
 	return n
@@ -99,7 +102,8 @@ func (n *node) start() {
 	} else if n.invitation != "" {
 		own = append(own, "cluster.listen="+n.ip+":"+clusterPort, "cluster.join="+n.invitation)
 	}
-	args := slices.Concat([]string{"--net=" + n.network, *program}, command, []string{"--json", "--listen-ws", n.Address, "--listen-internal", n.ip + ":" + internalPort})
+	args := slices.Concat([]string{"--net=" + n.network, *program}, command,
+		[]string{"--json", "--listen-ws", n.Address, "--listen-internal", n.ip + ":" + internalPort})
 	for _, setting := range slices.Concat(own, settings, n.testbed.bucket) {
 		args = append(args, "--set", setting)
 	}

@@ -66,7 +66,8 @@ func (tb *testbed) open(dir string) (server *loadtest.Server, err error) {
 	tb.await("the first node to start", func() bool { return first.status().Node != "" })
 	tb.token, err = loadtest.Tokens(first.DataDir)
 	tb.must(err)
-	first.Token, first.Others = tb.token, serversOf(tb.addNodes(first, nodeCount-1))
+	first.Others = serversOf(tb.addNodes(first, nodeCount-1))
+	first.Token = tb.token
 	tb.awaitHealthy()
 	server = &first.Server
 	if *gatewayCount > 0 {

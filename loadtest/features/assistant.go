@@ -224,7 +224,8 @@ func (l *assistantLoad) runBurst(ctx context.Context, what string, pieces int) (
 		return v, err
 	}
 	after, err := l.server.Usage(ctx)
-	v.cpu, v.first = after.CPU-before.CPU, hdrhistogram.New(1, time.Hour.Microseconds(), 3)
+	v.cpu = after.CPU - before.CPU
+	v.first = hdrhistogram.New(1, time.Hour.Microseconds(), 3)
 	for _, a := range l.askers {
 		if h := a.received(); len(h.pieces) > 0 {
 			v.signals += len(h.pieces)

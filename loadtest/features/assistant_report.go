@@ -28,7 +28,8 @@ func (r *AssistantReport) compare(short, long burst) {
 	n := float64(r.Streams)
 	r.AtOnce = long.most
 	r.Signals = float64(long.signals) / n
-	r.CPUPerShort, r.CPUPerLong = loadtest.Micros(short.cpu)/n, loadtest.Micros(long.cpu)/n
+	r.CPUPerShort = loadtest.Micros(short.cpu) / n
+	r.CPUPerLong = loadtest.Micros(long.cpu) / n
 	r.CPUPerPiece = (r.CPUPerLong - r.CPUPerShort) / float64(r.Pieces)
 	r.FirstP50Ms, r.FirstP99Ms = loadtest.Quantiles(long.first)
 }
@@ -41,9 +42,12 @@ func (*AssistantReport) Checked() string {
 // Figures implements loadtest.Details.
 func (r *AssistantReport) Figures(all *result.Figures) {
 	all.Row("answers", result.Count("streams", "per phase", r.Streams), result.Count("at_once", "peak concurrent", r.AtOnce))
-	all.Row("signals", result.Fact("signals_per_answer", "per long answer", r.Signals, result.Things), result.Cost("gaps", "gaps", float64(r.Gaps), result.Things))
+	all.Row("signals",
+		result.Fact("signals_per_answer", "per long answer", r.Signals, result.Things),
+		result.Cost("gaps", "gaps", float64(r.Gaps), result.Things))
 	all.Row("server CPU", result.CPU("cpu_per_short_answer", "per short answer", r.CPUPerShort).AsHeadline("server CPU per short answer"),
-		result.CPU("cpu_per_long_answer", "per long answer", r.CPUPerLong), result.CPU("cpu_per_piece", "per chunk", r.CPUPerPiece).AsHeadline("server CPU per chunk"))
+		result.CPU("cpu_per_long_answer", "per long answer", r.CPUPerLong),
+		result.CPU("cpu_per_piece", "per chunk", r.CPUPerPiece).AsHeadline("server CPU per chunk"))
 	all.Row("server memory", result.Cost("memory", "with all streams open", float64(r.RSS), result.Bytes),
 		result.Cost("memory_per_stream", "heap and stacks per stream", r.BytesPerStream, result.Bytes).AsHeadline("memory per stream"))
 }

@@ -37,5 +37,7 @@ func (r *BotsReport) Figures(all *result.Figures) {
 	all.Row("without bots", result.CPU("cpu_message", "CPU per message", message))
 	round("many_groups", "one bot, many groups", r.ManyGroups)
 	round("many_bots", "many bots, one group", r.ManyBots)
-	all.Row("long polls", result.Count("long_polls", "waiting at once", r.LongPolls), result.Cost("bytes_per_poll", "memory per poll", r.BytesPerPoll, result.Bytes))
+	all.Row("long polls",
+		result.Count("long_polls", "waiting at once", r.LongPolls),
+		result.Cost("bytes_per_poll", "memory per poll", r.BytesPerPoll, result.Bytes))
 }

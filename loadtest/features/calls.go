@@ -46,7 +46,15 @@ type callsLoad struct {
 // Calls measures the server's CPU time for p.Calls relayed voice calls, and compares message latency with and
 // without them. Half of the baseline is measured before the calls and half after, to offset drift in disk speed.
 func Calls(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error) {
-	l := &callsLoad{plan: p, server: s, calls: make([]voiceCall, p.Calls), began: time.Now(), quiet: newLatencies(), busy: newLatencies(), delay: newLatencies()}
+	l := &callsLoad{
+		plan:   p,
+		server: s,
+		calls:  make([]voiceCall, p.Calls),
+		began:  time.Now(),
+		quiet:  newLatencies(),
+		busy:   newLatencies(),
+		delay:  newLatencies(),
+	}
 	defer l.close()
 	if err := l.probe.connect(ctx, s, p.Calls); err != nil {
 		return nil, err
@@ -157,7 +165,8 @@ func (l *callsLoad) recordPacket(sentAt time.Duration) {
 }
 
 func (l *callsLoad) newReport(ctx context.Context) (*loadtest.Report, error) {
-	l.report.Sent, l.report.Received = l.sent.Load(), l.received.Load()
+	l.report.Sent = l.sent.Load()
+	l.report.Received = l.received.Load()
 	_, l.report.QuietTextP99Ms = loadtest.Quantiles(l.quiet)
 	_, l.report.TextP99Ms = loadtest.Quantiles(l.busy)
 	r, err := l.plan.Report(ctx, l.server, &l.report)
@@ -165,7 +174,9 @@ func (l *callsLoad) newReport(ctx context.Context) (*loadtest.Report, error) {
 	r.Time("quiet_", "message latency, baseline", l.quiet)
 	r.Time("", "message latency with calls", l.busy)
 	if share := l.report.PacketRate / float64(len(l.calls)*callPacketRate); share < minPacketShare {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("Only %.0f%% of the planned packets were relayed, so this machine cannot carry that many calls.", 100*share))
+		r.Warnings = append(r.Warnings, fmt.Sprintf(
+			"Only %.0f%% of the planned packets were relayed, so this machine cannot carry that many calls.",
+			100*share))
 	}
 	return r, err
 }

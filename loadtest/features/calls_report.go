@@ -27,8 +27,11 @@ func (*CallsReport) Checked() string {
 func (r *CallsReport) Figures(all *result.Figures) {
 	all.Row("packets", result.Count("packets", "relayed", r.Received), result.Fact("packet_rate", "rate", r.PacketRate, result.PerSecond),
 		result.Cost("packet_loss", "lost", 100*float64(r.Sent-r.Received)/float64(r.Sent), result.Percent))
-	all.Row("server CPU", result.Cost("relay_cores", "for all calls", r.Cores, result.Cores), result.CPU("cpu_per_packet", "per packet", 1e6*r.Cores/r.PacketRate))
-	all.Row("relayed calls", result.Gain("calls_per_core", "per core", r.PacketRate/callPacketRate/r.Cores, result.Things).AsHeadline("relayed voice calls per core"))
+	all.Row("server CPU",
+		result.Cost("relay_cores", "for all calls", r.Cores, result.Cores),
+		result.CPU("cpu_per_packet", "per packet", 1e6*r.Cores/r.PacketRate))
+	all.Row("relayed calls",
+		result.Gain("calls_per_core", "per core", r.PacketRate/callPacketRate/r.Cores, result.Things).AsHeadline("relayed voice calls per core"))
 	slowdown := result.Ratio("p99_ratio", "with calls / baseline", result.Known(r.TextP99Ms), result.Known(r.QuietTextP99Ms))
 	all.Row("message p99", slowdown.WithGoal(maxCallSlowdown).AsHeadline("message p99 relative to the baseline"))
 }

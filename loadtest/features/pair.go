@@ -30,14 +30,15 @@ func (p *userPair) connect(ctx context.Context, s *loadtest.Server, n int) (err 
 		if p.tokens[i], err = s.Token(name); err != nil {
 			return err
 		}
-		if p.clients[i], err = client.Dial(ctx, client.Config{URL: s.URL, Token: p.tokens[i], App: "kith load", Signal: p.onSignal[i], Event: func(_ string, e *pb.Event) {
-			if i == 1 && e.By == names[0] && e.Type == messageSent {
-				select {
-				case p.arrived <- e:
-				default: // send reports the resulting mismatch.
+		if p.clients[i], err = client.Dial(ctx, client.Config{URL: s.URL, Token: p.tokens[i], App: "kith load",
+			Signal: p.onSignal[i], Event: func(_ string, e *pb.Event) {
+				if i == 1 && e.By == names[0] && e.Type == messageSent {
+					select {
+					case p.arrived <- e:
+					default: // send reports the resulting mismatch.
+					}
 				}
-			}
-		}}); err != nil {
+			}}); err != nil {
 			return fmt.Errorf("connect %s: %w", name, err)
 		}
 	}

@@ -193,7 +193,8 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 	if err != nil {
 		return err
 	}
-	users, each := l.plan.Users, l.perMessage()
+	users := l.plan.Users
+	each := l.perMessage()
 	if rounds > 1 && l.plan.Profile != "" {
 		profiled := make(chan error, 1)
 		go func() {
@@ -208,7 +209,10 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 		}); err != nil {
 			return err
 		}
-		if err := errors.Join(loadtest.Until(ctx, "all push notifications", func() bool { return l.allPushes.Load() >= owed }), loadtest.Sleep(ctx, afterRound)); err != nil {
+		if err := errors.Join(
+			loadtest.Until(ctx, "all push notifications", func() bool { return l.allPushes.Load() >= owed }),
+			loadtest.Sleep(ctx, afterRound),
+		); err != nil {
 			return err
 		}
 	}
@@ -226,7 +230,9 @@ func (*PushReport) Checked() string {
 // Figures implements loadtest.Details.
 func (r *PushReport) Figures(all *result.Figures) {
 	round := func(name, row string, of PushRound) {
-		all.Row(row, result.CPU("cpu_"+name, "CPU per recipient", of.CPU).AsHeadline("CPU: "+row), result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
+		all.Row(row,
+			result.CPU("cpu_"+name, "CPU per recipient", of.CPU).AsHeadline("CPU: "+row),
+			result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
 	}
 	all.Row("pushes", result.Count("pushes", "", r.Pushes))
 	if r.BusiestNode < r.Pushes {

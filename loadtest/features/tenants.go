@@ -132,7 +132,8 @@ func (f *flood) during(ctx context.Context, url string, r *TenantsReport, measur
 	began := time.Now()
 	err = measure()
 	seconds := time.Since(began).Seconds()
-	r.Offered, r.Accepted = float64(f.accepted.Load()+f.rejected.Load())/seconds, float64(f.accepted.Load())/seconds
+	r.Offered = float64(f.accepted.Load()+f.rejected.Load()) / seconds
+	r.Accepted = float64(f.accepted.Load()) / seconds
 	return cmp.Or(context.Cause(ctx), err)
 }
 

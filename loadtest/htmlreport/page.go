@@ -65,7 +65,9 @@ func WriteDiff(out io.Writer, d *result.Diff) error {
 		for _, c := range d.Changes {
 			if c.A != nil && c.B != nil && c.B.Name == f.Name {
 				t := newTile(f)
-				t.Below, t.Verdict, t.Change = strings.ReplaceAll("A: "+c.A.Text(), " ", "\u00a0"), c.Verdict(), c.Size()
+				t.Below = strings.ReplaceAll("A: "+c.A.Text(), " ", "\u00a0")
+				t.Verdict = c.Verdict()
+				t.Change = c.Size()
 				v.Tiles = append(v.Tiles, t)
 			}
 		}

@@ -48,13 +48,17 @@ func TestWrite_PlotsCanBeSavedWithContext(t *testing.T) {
 	if err := Write(&page, run(t, "mine")); err != nil {
 		t.Fatal(err)
 	}
-	links := regexp.MustCompile(`download="[a-z-]+\.svg" href="data:image/svg\+xml;base64,([^"]+)"`).FindAllStringSubmatch(strings.ReplaceAll(page.String(), "&#43;", "+"), -1)
+	links := regexp.MustCompile(`download="[a-z-]+\.svg" href="data:image/svg\+xml;base64,([^"]+)"`).FindAllStringSubmatch(
+		strings.ReplaceAll(page.String(), "&#43;", "+"),
+		-1,
+	)
 	if len(links) != 2 {
 		t.Fatalf("%d plots can be saved, want 2", len(links))
 	}
 	for i, want := range []string{">2 ms</text>", ">measuring</text>"} {
 		svg, err := base64.StdEncoding.DecodeString(links[i][1])
-		if err = errors.Join(err, xml.Unmarshal(svg, new(struct{}))); err != nil || !strings.Contains(string(svg), "kith load mine") || !strings.Contains(string(svg), want) {
+		if err = errors.Join(err, xml.Unmarshal(svg, new(struct{}))); err != nil ||
+			!strings.Contains(string(svg), "kith load mine") || !strings.Contains(string(svg), want) {
 			t.Errorf("the plot is %s, %v; want its load and %s", svg, err, want)
 		}
 	}

@@ -34,11 +34,16 @@ const (
 
 // cities holds the latitude and longitude of each city center.
 var cities = [...][2]float64{
-	{48.861, 2.336}, {35.68, 139.70}, {28.63, 77.22}, {31.23, 121.47}, {-23.55, -46.63}, {19.43, -99.13}, {30.04, 31.24}, {19.07, 72.88}, {39.90, 116.40}, {23.76, 90.39},
-	{34.69, 135.50}, {40.73, -73.99}, {24.89, 67.03}, {-34.61, -58.42}, {29.56, 106.55}, {41.02, 28.95}, {22.57, 88.36}, {14.60, 121.00}, {6.50, 3.37}, {-22.91, -43.21},
-	{39.13, 117.20}, {-4.35, 15.30}, {23.13, 113.26}, {34.05, -118.25}, {55.75, 37.62}, {22.55, 114.07}, {31.55, 74.34}, {12.97, 77.59}, {4.62, -74.08}, {-6.20, 106.83},
-	{13.07, 80.25}, {-12.06, -77.04}, {13.75, 100.52}, {37.56, 126.99}, {51.51, -0.12}, {35.70, 51.41}, {41.88, -87.65}, {30.66, 104.07}, {10.79, 106.67}, {-8.84, 13.25},
-	{3.14, 101.69}, {24.69, 46.72}, {33.32, 44.40}, {-33.45, -70.66}, {40.42, -3.70}, {43.68, -79.40}, {-1.29, 36.82}, {-33.88, 151.20}, {52.52, 13.40}, {59.93, 30.33},
+	{48.861, 2.336}, {35.68, 139.70}, {28.63, 77.22}, {31.23, 121.47}, {-23.55, -46.63}, {19.43, -99.13},
+	{30.04, 31.24}, {19.07, 72.88}, {39.90, 116.40}, {23.76, 90.39},
+	{34.69, 135.50}, {40.73, -73.99}, {24.89, 67.03}, {-34.61, -58.42}, {29.56, 106.55}, {41.02, 28.95},
+	{22.57, 88.36}, {14.60, 121.00}, {6.50, 3.37}, {-22.91, -43.21},
+	{39.13, 117.20}, {-4.35, 15.30}, {23.13, 113.26}, {34.05, -118.25}, {55.75, 37.62}, {22.55, 114.07},
+	{31.55, 74.34}, {12.97, 77.59}, {4.62, -74.08}, {-6.20, 106.83},
+	{13.07, 80.25}, {-12.06, -77.04}, {13.75, 100.52}, {37.56, 126.99}, {51.51, -0.12}, {35.70, 51.41},
+	{41.88, -87.65}, {30.66, 104.07}, {10.79, 106.67}, {-8.84, 13.25},
+	{3.14, 101.69}, {24.69, 46.72}, {33.32, 44.40}, {-33.45, -70.66}, {40.42, -3.70}, {43.68, -79.40},
+	{-1.29, 36.82}, {-33.88, 151.20}, {52.52, 13.40}, {59.93, 30.33},
 }
 
 // nearbyLoad is a running nearby load. Users are identified by index.
@@ -153,7 +158,9 @@ func (l *nearbyLoad) find(ctx context.Context, what string, from, to int) (r Fin
 	}
 	r.People /= float64(len(pages))
 	p50, p99 := loadtest.Quantiles(times)
-	r.CPU, r.P50Ms, r.P99Ms = loadtest.Micros(after.CPU-before.CPU)/float64(len(pages)), *p50, *p99
+	r.CPU = loadtest.Micros(after.CPU-before.CPU) / float64(len(pages))
+	r.P50Ms = *p50
+	r.P99Ms = *p99
 	return r, nil
 }
 
@@ -220,7 +227,9 @@ func (l *nearbyLoad) move(ctx context.Context, r *NearbyReport) error {
 	if err != nil {
 		return err
 	}
-	r.CPUPerIdleMove, r.CPUPerMove, r.CPUPerTick = loadtest.Micros(still)/float64(r.Moves), loadtest.Micros(moved)/float64(r.Moves), loadtest.Micros(ticked)/float64(r.Moves)
+	r.CPUPerIdleMove = loadtest.Micros(still) / float64(r.Moves)
+	r.CPUPerMove = loadtest.Micros(moved) / float64(r.Moves)
+	r.CPUPerTick = loadtest.Micros(ticked) / float64(r.Moves)
 	return l.each(ctx, "checking moves", 1, len(movers), func(n int) error { return l.checkLocation(movers[n]) })
 }
 

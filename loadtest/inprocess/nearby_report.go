@@ -48,7 +48,8 @@ func (r *NearbyReport) Figures(all *result.Figures) {
 	find("few", "baseline query", r.FindAmongFew)
 	find("city", "city query", r.FindInCities)
 	find("stadium", "stadium query", r.FindInStadium)
-	all.Row("CPU relative to baseline", result.Ratio("city_to_few", "city", r.FindInCities.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).AsHeadline("city vs. baseline"),
+	all.Row("CPU relative to baseline",
+		result.Ratio("city_to_few", "city", r.FindInCities.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).AsHeadline("city vs. baseline"),
 		result.Ratio("stadium_to_few", "stadium", r.FindInStadium.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).AsHeadline("stadium vs. baseline"))
 	all.Row("moves", result.Count("moves", "", r.Moves))
 	all.Row("no-op move", result.CPU("cpu_per_idle_move", "CPU", r.CPUPerIdleMove))

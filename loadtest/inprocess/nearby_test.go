@@ -26,7 +26,8 @@ func TestNearby_MeasuresListsAndMoves(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := report.Details.(*NearbyReport)
-	if r.FindInStadium.People != nearbyPage || r.FindInCities.People == nearbyPage || r.Moves != 100 || r.CPUPerTick == 0 || !strings.Contains(table.String(), "(goal: 6×)") {
+	if r.FindInStadium.People != nearbyPage || r.FindInCities.People == nearbyPage || r.Moves != 100 ||
+		r.CPUPerTick == 0 || !strings.Contains(table.String(), "(goal: 6×)") {
 		t.Errorf("the report is\n%s", table.String())
 	}
 	if left, err := os.ReadDir(plan.Dir); len(left) > 0 || err != nil {

@@ -97,7 +97,11 @@ func ReadTexts(logs []string) (texts []string, err error) {
 func (s *searchLoad) createChats(ctx context.Context) error {
 	s.chats = make([]uint64, s.plan.Chats)
 	err := s.each(ctx, "creating chats", callers, len(s.chats), func(n int) error {
-		created, err := s.callAs(loadtest.UserName(0), &pb.CreateGroupRequest{RequestId: fmt.Sprint("chat ", n), Name: fmt.Sprint("Chat ", n), JoinRule: pb.JoinRule_OPEN})
+		created, err := s.callAs(loadtest.UserName(0), &pb.CreateGroupRequest{
+			RequestId: fmt.Sprint("chat ", n),
+			Name:      fmt.Sprint("Chat ", n),
+			JoinRule:  pb.JoinRule_OPEN,
+		})
 		for member := 1; member < writers && err == nil; member++ {
 			s.chats[n] = created.(*pb.CreateGroupResponse).ConversationId
 			_, err = s.callAs(loadtest.UserName(member), &pb.JoinRequest{ConversationId: s.chats[n]})
@@ -166,7 +170,8 @@ func (s *searchLoad) measureBurst(ctx context.Context, r *SearchReport) error {
 			behind.Store(max(behind.Load(), status.Behind.Milliseconds()))
 		}), s.awaitIndexed(ctx))
 	})
-	r.CPUPerMessage, r.MostBehindMs = loadtest.Micros(used)/float64(s.plan.Messages), behind.Load()
+	r.CPUPerMessage = loadtest.Micros(used) / float64(s.plan.Messages)
+	r.MostBehindMs = behind.Load()
 	return err
 }
 
@@ -197,7 +202,8 @@ func (s *searchLoad) rebuild(ctx context.Context, r *SearchReport) error {
 	if err = errors.Join(err, s.index.Purge(ctx)); err != nil { // Exclude obsolete files from the index size.
 		return err
 	}
-	r.CPUPerRebuilt, r.BytesPer = loadtest.Micros(used)/float64(s.sent), float64(s.index.Bytes())/float64(s.sent)
+	r.CPUPerRebuilt = loadtest.Micros(used) / float64(s.sent)
+	r.BytesPer = float64(s.index.Bytes()) / float64(s.sent)
 	if err := s.write(ctx, (trickle-1)*len(s.chats), func() {}); err != nil { // Leave the longest possible unindexed tail.
 		return err
 	}

@@ -43,7 +43,8 @@ func (*SearchReport) Checked() string {
 func (r *SearchReport) Figures(all *result.Figures) {
 	all.Row("burst", result.CPU("cpu_per_message", "CPU to send and index a message", r.CPUPerMessage).AsHeadline("CPU to send and index"),
 		result.Cost("most_behind", "peak index lag", float64(r.MostBehindMs), result.Milliseconds))
-	all.Row("incremental indexing", result.CPU("cpu_per_indexed", "CPU per message", r.CPUPerIndexed).WithGoal(indexGoalMicros).AsHeadline("CPU to index a message"))
+	all.Row("incremental indexing",
+		result.CPU("cpu_per_indexed", "CPU per message", r.CPUPerIndexed).WithGoal(indexGoalMicros).AsHeadline("CPU to index a message"))
 	all.Row("index rebuild", result.CPU("cpu_per_rebuilt", "CPU per message", r.CPUPerRebuilt), result.Cost("rebuild", "duration", r.RebuildS, result.Seconds))
 	all.Row("index size", result.Cost("index_per_message", "per message", r.BytesPer, result.Bytes).AsHeadline("index size per message"))
 	for _, s := range r.Searches {

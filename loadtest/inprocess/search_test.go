@@ -21,7 +21,15 @@ func TestSearch_MeasuresIndexAndQueries(t *testing.T) {
 	for i := range runOfLines {
 		fmt.Fprintf(&log, "[12:00] <ann> a %s for %s\n", words[i%len(words)], words[i/7%len(words)])
 	}
-	plan := loadtest.Plan{Kind: "search", Logs: []string{filepath.Join(t.TempDir(), "day.txt")}, Messages: 1000, Chats: 2, Searches: 1, InMemory: true, Dir: t.TempDir()}
+	plan := loadtest.Plan{
+		Kind:     "search",
+		Logs:     []string{filepath.Join(t.TempDir(), "day.txt")},
+		Messages: 1000,
+		Chats:    2,
+		Searches: 1,
+		InMemory: true,
+		Dir:      t.TempDir(),
+	}
 	if err := os.WriteFile(plan.Logs[0], log.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -210,7 +210,9 @@ func (s *server) pages(ctx context.Context, count, people int, req proto.Message
 		return r, err
 	}
 	p50, p99 := loadtest.Quantiles(times)
-	r.CPU, r.P50Ms, r.P99Ms = loadtest.Micros(after.CPU-before.CPU)/float64(count), *p50, *p99
+	r.CPU = loadtest.Micros(after.CPU-before.CPU) / float64(count)
+	r.P50Ms = *p50
+	r.P99Ms = *p99
 	return r, nil
 }
 

@@ -203,7 +203,8 @@ func (t *tribeLoad) discuss(ctx context.Context, r *TribeReport) (err error) {
 	r.Cores = used.Seconds() / r.Seconds
 	r.FewestFrames = t.conns[0].commented.Load()
 	for _, p := range t.conns {
-		r.FewestFrames, r.MostFrames = min(r.FewestFrames, p.commented.Load()), max(r.MostFrames, p.commented.Load())
+		r.FewestFrames = min(r.FewestFrames, p.commented.Load())
+		r.MostFrames = max(r.MostFrames, p.commented.Load())
 	}
 	if seconds := time.Since(began).Seconds(); err == nil && float64(r.MostFrames) > seconds+1 {
 		return fmt.Errorf("a reader of the thread got %d frames in %.0f seconds", r.MostFrames, seconds)
@@ -220,7 +221,11 @@ func (t *tribeLoad) read(ctx context.Context, r *TribeReport) (err error) {
 	if err != nil {
 		return err
 	}
-	r.CommentsPage, err = t.pages(ctx, pagesRead, t.plan.Members, &pb.ListCommentsRequest{ConversationId: t.id, Seq: t.post, Order: pb.ListCommentsRequest_LATEST}, func(reply proto.Message) (int, bool) {
+	r.CommentsPage, err = t.pages(ctx, pagesRead, t.plan.Members, &pb.ListCommentsRequest{
+		ConversationId: t.id,
+		Seq:            t.post,
+		Order:          pb.ListCommentsRequest_LATEST,
+	}, func(reply proto.Message) (int, bool) {
 		page := reply.(*pb.ListCommentsResponse)
 		return len(page.Comments), int(page.Total) == r.Comments
 	})
@@ -247,7 +252,11 @@ func (t *tribeLoad) exclude(ctx context.Context, r *TribeReport) error {
 		if _, err := t.call(one.who, &pb.ListCommentsRequest{ConversationId: t.id, Seq: t.post}); err == nil || t.send(one.who, t.thread) == nil {
 			return fmt.Errorf("%s can still read or write comments after %T", loadtest.UserName(one.who), one.req)
 		}
-		if err := loadtest.Until(ctx, "the server to unsubscribe "+loadtest.UserName(one.who), func() bool { return t.conns[one.who].ended.Load() == one.channels }); err != nil {
+		if err := loadtest.Until(
+			ctx,
+			"the server to unsubscribe "+loadtest.UserName(one.who),
+			func() bool { return t.conns[one.who].ended.Load() == one.channels },
+		); err != nil {
 			return err
 		}
 		*one.took = float64(time.Since(began).Microseconds()) / 1000

@@ -72,7 +72,10 @@ func (t *tribeLoad) place(owner string, isTribe bool) (uint64, error) {
 		_, err = t.call(0, &pb.JoinRequest{ConversationId: id})
 		return id, err
 	}
-	for _, req := range []proto.Message{&pb.ChangeProfileRequest{FirstName: &owner}, &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY}} {
+	for _, req := range []proto.Message{
+		&pb.ChangeProfileRequest{FirstName: &owner},
+		&pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY},
+	} {
 		if _, err := t.callAs(owner, req); err != nil {
 			return 0, err
 		}

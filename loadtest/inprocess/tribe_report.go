@@ -47,7 +47,10 @@ type PageReport struct {
 
 // costs adds the page's CPU and latency metrics to all.
 func (p PageReport) costs(all *result.Figures, name, row string) {
-	all.Row(row, result.CPU(name+"_cpu", "CPU", p.CPU), result.Cost(name+"_p50", "p50", p.P50Ms, result.Milliseconds), result.Cost(name+"_p99", "p99", p.P99Ms, result.Milliseconds))
+	all.Row(row,
+		result.CPU(name+"_cpu", "CPU", p.CPU),
+		result.Cost(name+"_p50", "p50", p.P50Ms, result.Milliseconds),
+		result.Cost(name+"_p99", "p99", p.P99Ms, result.Milliseconds))
 }
 
 // outGoalMillis is the target time to unsubscribe a user who has lost access to a thread.
@@ -70,7 +73,9 @@ func (r *TribeReport) Figures(all *result.Figures) {
 	all.Row("joining", result.CPU("cpu_per_join", "CPU per user", r.CPUPerJoin))
 	all.Row("connecting", result.CPU("cpu_per_session", "CPU per user with 3 subscriptions", r.CPUPerSession))
 	all.Row("group message", result.CPU("cpu_per_message", "CPU", r.Message.CPU), result.CPU("cpu_per_delivery", "per recipient", r.Message.CPUPerReceiver))
-	all.Row("post", result.CPU("cpu_per_post", "CPU", r.Post.CPU).AsHeadline("CPU per post"), result.CPU("cpu_per_post_receiver", "per recipient", r.Post.CPUPerReceiver).AsHeadline("CPU per recipient"))
+	all.Row("post",
+		result.CPU("cpu_per_post", "CPU", r.Post.CPU).AsHeadline("CPU per post"),
+		result.CPU("cpu_per_post_receiver", "per recipient", r.Post.CPUPerReceiver).AsHeadline("CPU per recipient"))
 	all.Row("post relative to message", result.Ratio("post_to_message", "", r.Post.CPU, r.Message.CPU),
 		result.Ratio("post_receiver_to_message", "per recipient", r.Post.CPUPerReceiver, r.Message.CPUPerReceiver).WithGoal(1))
 	all.Row("comment", result.CPU("cpu_per_comment", "CPU", r.CPUPerComment).AsHeadline("CPU per comment"))

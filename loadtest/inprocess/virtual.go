@@ -63,7 +63,13 @@ func Virtual(ctx context.Context, p VirtualPlan, version string) (r *loadtest.Re
 	}
 	small := []scene{{p.FewUsers, (*virtualLoad).measureSmall}, {p.Senders, (*virtualLoad).measureBusy}}
 	found := &virtualCosts{plan: p}
-	for _, s := range slices.Concat(small, []scene{{p.Users, (*virtualLoad).measureManyUsers}}, small, []scene{{min(p.Stored, 1) * p.FewUsers, (*virtualLoad).measureLargeStore}}, small) {
+	for _, s := range slices.Concat(
+		small,
+		[]scene{{p.Users, (*virtualLoad).measureManyUsers}},
+		small,
+		[]scene{{min(p.Stored, 1) * p.FewUsers, (*virtualLoad).measureLargeStore}},
+		small,
+	) {
 		if s.users == 0 {
 			continue
 		}
@@ -75,7 +81,13 @@ func Virtual(ctx context.Context, p VirtualPlan, version string) (r *loadtest.Re
 }
 
 // withServer starts a server, signs in the users and calls play.
-func (p VirtualPlan) withServer(ctx context.Context, users int, found *virtualCosts, r *loadtest.Report, play func(*virtualLoad, context.Context) error) (err error) {
+func (p VirtualPlan) withServer(
+	ctx context.Context,
+	users int,
+	found *virtualCosts,
+	r *loadtest.Report,
+	play func(*virtualLoad, context.Context) error,
+) (err error) {
 	debug.FreeOSMemory() // Release the previous server's memory.
 	s := &virtualLoad{plan: p, pairs: users / 2, found: found, population: &virtual.Population{TextBytes: p.Size, InFlight: p.InFlight}}
 	s.server, err = startServer(p.Plan, func(cfg *host.Config) (err error) {
@@ -178,7 +190,12 @@ func (l *virtualLoad) fixedRound(senders, messages int) virtual.Round {
 func (l *virtualLoad) rotatingRound(messages int) virtual.Round {
 	order := rand.Perm(l.pairs)
 	burst := 2 * l.plan.InFlight
-	return virtual.Round{Slots: l.plan.FewSenders / 2, Exchanges: (messages + burst - 1) / burst, Messages: burst, Pair: func(n int) int { return order[n%len(order)] }}
+	return virtual.Round{
+		Slots:     l.plan.FewSenders / 2,
+		Exchanges: (messages + burst - 1) / burst,
+		Messages:  burst,
+		Pair:      func(n int) int { return order[n%len(order)] },
+	}
 }
 
 // runRound runs r and tracks peak entity memory.

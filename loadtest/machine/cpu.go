@@ -142,8 +142,11 @@ func (u *CPUUsage) Add(before, after *Snapshot, servers []int) {
 			load += used
 		}
 	}
-	u.seconds, u.capacity = u.seconds+seconds, u.capacity+seconds*float64(after.times.Cores)
-	u.load, u.server, u.kernel = u.load+load, u.server+max(family-load, 0), u.kernel+kernel
+	u.seconds += seconds
+	u.capacity += seconds * float64(after.times.Cores)
+	u.load += load
+	u.server += max(family-load, 0)
+	u.kernel += kernel
 	u.foreign += max(after.times.BusySince(before.times)-family-kernel, 0)
 	u.stolen += after.times.Stolen - before.times.Stolen
 }

@@ -12,19 +12,32 @@ import (
 
 func TestDescribe_ReportsContainerLimitsWithoutSecrets(t *testing.T) {
 	for version, files := range map[string]map[string]string{
-		"2": {"proc/self/cgroup": "0::/a/b", "sys/fs/cgroup/a/b/cpu.max": "max 100000", "sys/fs/cgroup/a/cpu.max": "150000 100000", "sys/fs/cgroup/a/memory.max": "1073741824"},
+		"2": {
+			"proc/self/cgroup":           "0::/a/b",
+			"sys/fs/cgroup/a/b/cpu.max":  "max 100000",
+			"sys/fs/cgroup/a/cpu.max":    "150000 100000",
+			"sys/fs/cgroup/a/memory.max": "1073741824",
+		},
 		"1": {
-			"proc/self/cgroup": "2:cpu,cpuacct:/a\n1:memory:/a", "sys/fs/cgroup/cpu,cpuacct/a/cpu.cfs_quota_us": "150000", "sys/fs/cgroup/cpu,cpuacct/a/cpu.cfs_period_us": "100000",
-			"sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us": "-1", "sys/fs/cgroup/cpu,cpuacct/cpu.cfs_period_us": "100000", "sys/fs/cgroup/memory/a/memory.limit_in_bytes": "1073741824",
+			"proc/self/cgroup": "2:cpu,cpuacct:/a\n1:memory:/a",
+			"sys/fs/cgroup/cpu,cpuacct/a/cpu.cfs_quota_us":  "150000",
+			"sys/fs/cgroup/cpu,cpuacct/a/cpu.cfs_period_us": "100000",
+			"sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us":    "-1",
+			"sys/fs/cgroup/cpu,cpuacct/cpu.cfs_period_us":   "100000",
+			"sys/fs/cgroup/memory/a/memory.limit_in_bytes":  "1073741824",
 		},
 	} {
-		files["proc/meminfo"], files["proc/cpuinfo"] = "MemTotal: 8388608 kB", "model\t: 85\nmodel name\t: Fast   One"
+		files["proc/meminfo"] = "MemTotal: 8388608 kB"
+		files["proc/cpuinfo"] = "model\t: 85\nmodel name\t: Fast   One"
 		root := fstest.MapFS{}
 		for name, text := range files {
 			root[name] = &fstest.MapFile{Data: []byte(text + "\n")}
 		}
 		got := fmt.Sprint(describe(root, []string{"GOGC=50", "KITH_KEY=secret", "TOKEN=secret"}))
-		for _, want := range []string{"{processor Fast One}", "{memory 8 GiB}", "{memory limit 1 GiB}", "{CPU limit 1.50 cores}", "{GOGC 50}", "{KITH_KEY is set}"} {
+		for _, want := range []string{
+			"{processor Fast One}", "{memory 8 GiB}", "{memory limit 1 GiB}", "{CPU limit 1.50 cores}", "{GOGC 50}",
+			"{KITH_KEY is set}",
+		} {
 			if !strings.Contains(got, want) || strings.Contains(got, "secret") {
 				t.Errorf("with cgroups %s the machine is %s, want %s and no secret", version, got, want)
 			}
@@ -48,7 +61,8 @@ func tenSeconds(seconds map[int]uint, stolen float64) *CPUUsage {
 	for pid, s := range seconds {
 		p := after.processes[pid]
 		p.UTime += s * ticks
-		after.processes[pid], after.times.Idle = p, after.times.Idle-float64(s)
+		after.processes[pid] = p
+		after.times.Idle -= float64(s)
 	}
 	u := &CPUUsage{}
 	u.Add(before, after, []int{server})

@@ -48,7 +48,9 @@ func Compare(nameA string, a *Result, nameB string, b *Result) *Diff {
 		}
 	}
 	if a.Load != b.Load {
-		d.Warnings = append(d.Warnings, fmt.Sprintf("A and B are different workloads (%s and %s), so metrics with the same name may not be comparable.", a.Load, b.Load))
+		d.Warnings = append(d.Warnings, fmt.Sprintf(
+			"A and B are different workloads (%s and %s), so metrics with the same name may not be comparable.",
+			a.Load, b.Load))
 	}
 	for i, r := range []*Result{a, b} {
 		if !r.Passed() {

@@ -55,7 +55,8 @@ func parse(text []byte) (*Result, error) {
 	case err != nil || head.Format == nil:
 		return nil, errors.New("is not a kith load result; create one with --json")
 	case string(head.Format) != strconv.Itoa(Format):
-		return nil, fmt.Errorf("has format %.20s, but this version of Kith requires format %d; use the version that wrote it or rerun the test", head.Format, Format)
+		return nil, fmt.Errorf("has format %.20s, but this version of Kith requires format %d; use the version that wrote it or rerun the test",
+			head.Format, Format)
 	}
 	r := &Result{}
 	if err := json.Unmarshal(withoutControls(text), r); err != nil {

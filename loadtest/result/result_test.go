@@ -126,7 +126,8 @@ func TestChange_VerdictUsesDirectionAndSize(t *testing.T) {
 
 func TestDiff_ListsDifferentSettings(t *testing.T) {
 	a, b := run(Count("old", "", 1)), run(Count("new", "", 2))
-	a.Settings, b.Settings = []Setting{{"users", "4"}, {"size", "9"}}, []Setting{{"users", "8"}, {"size", "9"}, {"rate", "5"}}
+	a.Settings = []Setting{{"users", "4"}, {"size", "9"}}
+	b.Settings = []Setting{{"users", "8"}, {"size", "9"}, {"rate", "5"}}
 	a.Environment = []Setting{{"GOGC", "50"}}
 	b.Load = "group"
 	b.Warnings = []string{"It was busy."}
@@ -135,7 +136,10 @@ func TestDiff_ListsDifferentSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := strings.Join(strings.Fields(text.String()), " ")
-	for _, want := range []string{"old 1 – new – 2", "differ: users: 4 → 8 rate: – → 5 The", "GOGC: 50 → –", "different workloads (direct and group)", "B: It was busy."} {
+	for _, want := range []string{
+		"old 1 – new – 2", "differ: users: 4 → 8 rate: – → 5 The", "GOGC: 50 → –",
+		"different workloads (direct and group)", "B: It was busy.",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the diff is\n%s\nwant %q in it", &text, want)
 		}

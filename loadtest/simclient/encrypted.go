@@ -47,14 +47,17 @@ func (u *User) encryptedMessage() (*Message, error) {
 		return nil, errors.New("encrypted conversations need a Kith server")
 	}
 	encrypted := &pb.Encrypted{
-		Ciphertext: noiseAt(mathrand.Uint64(), ciphertextBytes(c.config.TextBytes)), Roster: *c.roster, Commitment: []byte(noiseAt(mathrand.Uint64(), sha256.Size)),
+		Ciphertext: noiseAt(mathrand.Uint64(), ciphertextBytes(c.config.TextBytes)),
+		Roster:     *c.roster,
+		Commitment: []byte(noiseAt(mathrand.Uint64(), sha256.Size)),
 	}
 	m, err := codec.message(c.config.Run, c.id, &pb.Content{Type: &pb.Content_Encrypted{Encrypted: encrypted}}, encrypted.Ciphertext)
 	if err != nil {
 		return nil, err
 	}
 	// In JSON, the commitment is not found, so it stays the same.
-	m.random, m.seed = [][]byte{m.Text[oracle.MinTextBytes:], part(m.frame, encrypted.Commitment)}, mathrand.Uint64()
+	m.random = [][]byte{m.Text[oracle.MinTextBytes:], part(m.frame, encrypted.Commitment)}
+	m.seed = mathrand.Uint64()
 	m.Text = m.Text[:oracle.MinTextBytes]
 	return m, nil
 }

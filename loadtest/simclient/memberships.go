@@ -28,7 +28,8 @@ func (u *User) AddMembership(membership *User) {
 	if u.memberships == nil {
 		u.memberships = []*User{u}
 	}
-	u.memberships, membership.host = append(u.memberships, membership), u
+	u.memberships = append(u.memberships, membership)
+	membership.host = u
 }
 
 // Memberships returns one User per conversation on u's connection, starting with u.

@@ -28,7 +28,8 @@ type PeerHandler interface {
 // senders receive their own messages. Few servers assign gapless sequence numbers, so the oracle then
 // checks only per-sender order.
 func (u *User) UseProtocol(f PeerProtocol, hearOwn bool) {
-	u.Script, u.peer = nil, &peerAdapter{protocol: f, user: u}
+	u.Script = nil
+	u.peer = &peerAdapter{protocol: f, user: u}
 	u.conversation.channel = ""
 	u.conversation.Checker.WithoutSeqs(hearOwn)
 }

@@ -99,7 +99,8 @@ func NewConversation(r *Config, n int, names []string) *Conversation {
 
 // SetID sets the server-assigned conversation ID.
 func (c *Conversation) SetID(id uint64) {
-	c.id, c.channel = id, ChannelOf(id)
+	c.id = id
+	c.channel = ChannelOf(id)
 }
 
 // ChannelOf returns the channel of a conversation.
@@ -285,7 +286,8 @@ func (u *User) Next(now int64) ([]byte, error) {
 			return nil, fmt.Errorf("%s: %w", u.Name, err)
 		}
 		if memberships := u.Host().memberships; memberships != nil {
-			u.message.others, u.message.membership = uint64(len(memberships)-1), uint64(slices.Index(memberships, u))
+			u.message.others = uint64(len(memberships) - 1)
+			u.message.membership = uint64(slices.Index(memberships, u))
 		}
 	}
 	n := c.Checker.Send(u.member, u.message.Text, now)

@@ -37,8 +37,11 @@ type measure struct {
 var units = map[string]measure{
 	"us": {result.Seconds, 1}, "µs": {result.Seconds, 1}, "ms": {result.Seconds, 1e3}, "s": {result.Seconds, 1e6}, "m": {result.Seconds, 60e6},
 	"B": {result.Bytes, 1}, "KiB": {result.Bytes, 1 << 10}, "MiB": {result.Bytes, 1 << 20}, "GiB": {result.Bytes, 1 << 30},
-	"B/s": {result.BytesPerSecond, 1}, "KiB/s": {result.BytesPerSecond, 1 << 10}, "MiB/s": {result.BytesPerSecond, 1 << 20}, "GiB/s": {result.BytesPerSecond, 1 << 30},
-	"/s": {result.PerSecond, 1}, "cores": {result.Cores, 1}, "%": {result.Percent, 1}, "x": {result.Times, 1}, "×": {result.Times, 1},
+	"B/s":   {result.BytesPerSecond, 1},
+	"KiB/s": {result.BytesPerSecond, 1 << 10},
+	"MiB/s": {result.BytesPerSecond, 1 << 20},
+	"GiB/s": {result.BytesPerSecond, 1 << 30},
+	"/s":    {result.PerSecond, 1}, "cores": {result.Cores, 1}, "%": {result.Percent, 1}, "x": {result.Times, 1}, "×": {result.Times, 1},
 }
 
 var term = regexp.MustCompile(`^([a-z][a-z0-9_.]*)\s*(<=|>=|<|>|=)\s*([0-9]+(?:\.[0-9]+)?)\s*(\S*)$`)
@@ -55,7 +58,9 @@ func Parse(text string) (o Objective, _ error) {
 		part = strings.TrimSpace(part)
 		m := term.FindStringSubmatch(part)
 		if m == nil {
-			return nil, exit.Errorf(exit.Usage, "invalid threshold %q: expected a metric, one of < <= = >= >, and a number with a unit, as in p99<50ms,lost=0", part)
+			return nil, exit.Errorf(exit.Usage,
+				"invalid threshold %q: expected a metric, one of < <= = >= >, and a number with a unit, as in p99<50ms,lost=0",
+				part)
 		}
 		if _, known := units[m[4]]; !known && m[4] != "" {
 			return nil, exit.Errorf(exit.Usage, "%q has an unknown unit: use one of %s", part, strings.Join(slices.Sorted(maps.Keys(units)), " "))

@@ -135,7 +135,8 @@ var signIn = []simclient.Step{
 
 func (s *slot) mark() {
 	if !s.marked {
-		s.marked, s.population.ready = true, append(s.population.ready, s)
+		s.marked = true
+		s.population.ready = append(s.population.ready, s)
 	}
 }
 
@@ -151,7 +152,8 @@ func (s *slot) answer() {
 		}
 	}
 	if !s.started && people[0].Ready() && people[1].Ready() {
-		s.started, s.pair.conversation = true, s.conversation.ID()
+		s.started = true
+		s.pair.conversation = s.conversation.ID()
 		for _, p := range people {
 			p.AddSlots(min(s.rules.InFlight, (s.left+1)/2))
 		}
