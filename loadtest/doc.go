@@ -22,5 +22,4 @@
 //	result, htmlreport, plot   output formats
 //	machine                    the machine's description and CPU usage
 //	faults                     fault injection for a cluster
-//	replay, irc                replay of IRC logs
 package loadtest

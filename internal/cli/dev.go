@@ -16,10 +16,10 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/config"
 	"kith/internal/demo"
+	"kith/internal/demo/replay"
 	"kith/internal/payment/fake"
 	"kith/internal/server"
 	"kith/internal/service/signin"
-	"kith/loadtest/replay"
 )
 
 // DevCmd runs a development server with a demo town of simulated users.

@@ -15,7 +15,7 @@ import (
 	"kith/gateway/client"
 	"kith/gateway/wire"
 	"kith/internal/config"
-	"kith/loadtest/irc"
+	"kith/internal/demo/irc"
 )
 
 // FeedCmd replays an IRC log into a group, with one connection per user, and verifies that the group's

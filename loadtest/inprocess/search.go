@@ -16,8 +16,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
+	"kith/internal/demo/irc"
 	"kith/loadtest"
-	"kith/loadtest/irc"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/internal/demo/replay"
 	"kith/internal/server/servertest"
-	"kith/loadtest/replay"
 )
 
 const sampleIRCLog = `=== dave [n=d@example]  has joined #ubuntu

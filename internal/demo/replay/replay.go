@@ -16,7 +16,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
-	"kith/loadtest/irc"
+	"kith/internal/demo/irc"
 )
 
 // A Config configures a replay.

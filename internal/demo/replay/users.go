@@ -9,7 +9,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
-	"kith/loadtest/irc"
+	"kith/internal/demo/irc"
 )
 
 // enter connects a user if necessary, and adds them to the group if they are not a member.
