@@ -110,20 +110,6 @@ func (s *Server) Cluster(ctx context.Context, what httpapi.ClusterRequest, answe
 	return json.Unmarshal(text, answer)
 }
 
-// IsClusterHealthy reports whether the cluster has the given number of nodes, all of which have caught up, and
-// whether each replica set has a leader, no unfinished split, and the full fault tolerance for its size.
-func IsClusterHealthy(s cluster.Status, nodes, voters int) bool {
-	inS3 := len(s.Sets) > 1
-	for _, set := range s.Sets {
-		if set.Leader == "" || set.Splitting || set.Spare < (min(len(set.Nodes), voters)-1)/2 ||
-			slices.ContainsFunc(set.Nodes, func(n cluster.NodeStatus) bool { return !n.Ready || !n.HasFiles && !inS3 }) {
-			return false
-		}
-		nodes -= len(set.Nodes)
-	}
-	return nodes == 0
-}
-
 // Grow turns the server into the leader of a cluster of the given size. It calls spawn with the join
 // settings of each new node, and waits until the cluster is healthy.
 func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...string) (*Child, error)) error {
@@ -160,7 +146,7 @@ func (c *Child) awaitHealthy(ctx context.Context) error {
 		if err := waiting[0].Cluster(ctx, httpapi.ClusterRequest{}, &s); err != nil {
 			return fmt.Errorf("wait for %d nodes to be ready: %w", len(c.nodes()), err)
 		}
-		if IsClusterHealthy(s, len(c.nodes()), c.voters) {
+		if cluster.IsHealthy(s, len(c.nodes()), c.voters) {
 			waiting = waiting[1:]
 		} else {
 			time.Sleep(ShowEvery)

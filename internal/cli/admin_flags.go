@@ -131,14 +131,14 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 
 var errWrongServer = errors.New("wrong server")
 
-// serverCheckTimeout is the timeout for refuseWrongServer's local request.
+// serverCheckTimeout is the timeout for RefuseWrongServer's local request.
 const serverCheckTimeout = 10 * time.Second
 
-// refuseWrongServer returns an error if the running server uses a different data directory than the
+// RefuseWrongServer returns an error if the running server uses a different data directory than the
 // operator specified. Commands that connect as a user need this check because a restored copy accepts the
 // same tokens as the original. Other failures are ignored, since those commands do not require the
 // internal listener.
-func (f *AdminFlags) refuseWrongServer() error {
+func (f *AdminFlags) RefuseWrongServer() error {
 	ctx, cancel := context.WithTimeout(context.Background(), serverCheckTimeout)
 	defer cancel()
 	if err := f.call(ctx, http.MethodGet, "/version", nil, new(any)); errors.Is(err, errWrongServer) {

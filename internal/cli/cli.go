@@ -71,10 +71,15 @@ const (
 // Main runs the command line with the built-in features plus more. On error, it exits the process with a
 // nonzero status.
 func Main(more ...entity.Feature) {
-	disableCoreDumps()
 	server.Features = slices.Concat(feature.All, more)
-	var c commandLine
-	parser := kong.Must(&c,
+	Run(new(commandLine), os.Args[1:], ExitCode)
+}
+
+// Run parses args with a kong grammar, and runs the selected command. If the command fails, Run prints the error
+// and exits the process with exitCode(err).
+func Run(grammar any, args []string, exitCode func(error) int) {
+	disableCoreDumps()
+	parser := kong.Must(grammar,
 		kong.Name("kith"),
 		kong.Description("A self-hosted server for social messengers."),
 		kong.UsageOnError(),
@@ -82,7 +87,6 @@ func Main(more ...entity.Feature) {
 		kong.Vars{"version": server.Version},
 	)
 	kongplete.Complete(parser, methodPredictor) // Exits if the shell requested completions.
-	args := os.Args[1:]
 	if len(args) > 0 && args[0] == "help" {
 		args = append(args[1:], "--help")
 	}
@@ -93,7 +97,7 @@ func Main(more ...entity.Feature) {
 	}
 	if err := ctx.Run(); err != nil {
 		fmt.Fprintln(os.Stderr, "kith:", err)
-		os.Exit(ExitCode(err))
+		os.Exit(exitCode(err))
 	}
 }
 

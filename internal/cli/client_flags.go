@@ -58,7 +58,7 @@ func (f *ClientFlags) token() (string, error) {
 		return "", fmt.Errorf("no server is running with data directory %s; start one, or pass --addr", cfg.DataDir)
 	}
 	if f.Addr == "" {
-		if err := (&AdminFlags{File: f.File, DataDir: cfg.DataDir, Set: f.Set}).refuseWrongServer(); err != nil {
+		if err := (&AdminFlags{File: f.File, DataDir: cfg.DataDir, Set: f.Set}).RefuseWrongServer(); err != nil {
 			return "", err
 		}
 	}

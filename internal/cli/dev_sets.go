@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"kith/actors/cluster"
 	"kith/gateway/httpapi"
-	"kith/loadtest"
 )
 
 const (
@@ -67,7 +67,7 @@ func (d *devCluster) startS3(ctx context.Context, program string) error {
 
 // split moves half of the shards to the nodes that did not become voters.
 func (d *devCluster) split(ctx context.Context) error {
-	healthy := func() bool { return loadtest.IsClusterHealthy(d.pollStatus(ctx), d.nodeCount, devNodes) }
+	healthy := func() bool { return cluster.IsHealthy(d.pollStatus(ctx), d.nodeCount, devNodes) }
 	if err := awaitSetup(ctx, healthy); err != nil {
 		return err
 	}

@@ -661,7 +661,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 		}
 	}
 	if c.Addr == "" {
-		if err := (&AdminFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: internal}).refuseWrongServer(); err != nil {
+		if err := (&AdminFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: internal}).RefuseWrongServer(); err != nil {
 			return nil, err
 		}
 	}
@@ -684,11 +684,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	if internal != "" {
 		s.Internal = "http://" + internal
 	}
-	tokens := newSigner(cfg)
-	s.Token = func(user string) (string, error) {
-		token := TokenCmd{Tenant: c.Tenant, User: user, Device: "load", TTL: "1h"}
-		return tokens.issue(&token, time.Now())
-	}
+	s.Token = (&TokenCmd{Tenant: c.Tenant, Device: "load", TTL: "1h"}).Issuer(cfg)
 	return s, nil
 }
 

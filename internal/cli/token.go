@@ -142,6 +142,17 @@ func (c *TokenCmd) issue(cfg config.Config, now time.Time) (string, error) {
 	return newSigner(cfg).issue(c, now)
 }
 
+// Issuer returns a function that issues tokens with c's tenant, device and TTL for any user. The function is
+// safe for concurrent use, and unlocks the keyring at most once.
+func (c *TokenCmd) Issuer(cfg config.Config) func(user string) (string, error) {
+	tokens := newSigner(cfg)
+	return func(user string) (string, error) {
+		token := *c
+		token.User = user
+		return tokens.issue(&token, time.Now())
+	}
+}
+
 func (s signer) issue(c *TokenCmd, now time.Time) (string, error) {
 	signed, err := s.sign(c, now)
 	return signed.Token, err

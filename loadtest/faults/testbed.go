@@ -145,7 +145,7 @@ func (tb *testbed) awaitHealthy() {
 			for _, set := range status.Sets {
 				leaders = append(leaders, tb.byName(set.Leader))
 			}
-			if !loadtest.IsClusterHealthy(status, len(tb.nodes), nodeCount) || !tb.hasAllGateways(status) || !tb.hasExpectedOwners(status) ||
+			if !cluster.IsHealthy(status, len(tb.nodes), nodeCount) || !tb.hasAllGateways(status) || !tb.hasExpectedOwners(status) ||
 				slices.Contains(leaders, nil) || i > 0 && !slices.Equal(leaders, tb.leaders) ||
 				slices.ContainsFunc(status.Nodes, func(n cluster.NodeStatus) bool { return n.DiskLow }) {
 				return false
