@@ -4,9 +4,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"kith/docs"
 	"kith/gateway/httpapi"
 	"kith/internal/config"
+	"kith/internal/docsite"
 )
 
 // mountDocs serves the documentation, unless it is disabled. It shows the tenants' limits, so the first
@@ -30,7 +30,7 @@ func (n *Node) mountDocs(h *httpapi.Server) error {
 		return s.serve(x)
 	}
 	var routes []httpapi.Route
-	for _, path := range docs.Paths {
+	for _, path := range docsite.Paths {
 		routes = append(routes, httpapi.Route{Path: path, Name: "docs", Serve: serve})
 	}
 	return h.Mount(routes...)
@@ -38,12 +38,12 @@ func (n *Node) mountDocs(h *httpapi.Server) error {
 
 // docsHandler serves the documentation for the current tenants.
 func (n *Node) docsHandler() httpapi.HandlerFunc {
-	server := docs.Server{Registry: n.registry, Development: !n.Config.IsPublic()}
+	server := docsite.Server{Registry: n.registry, Development: !n.Config.IsPublic()}
 	for _, t := range n.Tenants.All() {
 		server.Policies = append(server.Policies, t.Policy)
 		server.Development = server.Development && t.Policy.Name == config.DevProfile
 	}
-	find := docs.Files(server)
+	find := docsite.Files(server)
 	var rendered sync.Map // func() httpapi.HandlerFunc by file name; the set of files is fixed
 	return func(x *httpapi.Exchange) *httpapi.Problem {
 		name, body := find(x.Path())

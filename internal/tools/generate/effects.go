@@ -118,7 +118,7 @@ func (c *codeIndex) effectsOf(server string, shown map[string]effects) map[strin
 			refusals.add(matchErrorTemplate(refusal, reached))
 		}
 		for _, refusal := range reached {
-			if !m.gateway && strings.HasPrefix(refusal, "exhausted") { // Expose it, so that the test in package docs that forbids this code fails.
+			if !m.gateway && strings.HasPrefix(refusal, "exhausted") { // Expose it, so that the test in package docsite that forbids this code fails.
 				refusals.add(refusal)
 			}
 		}

@@ -16,7 +16,7 @@ import (
 // Each proto package has its own facts file, so that a custom server does not modify Kith's files. They
 // are kept out of package pb, where rewording an error would rebuild everything.
 const (
-	factsDir    = "docs/facts/"
+	factsDir    = "internal/docsite/facts/"
 	factsSuffix = ".facts.json"
 )
 

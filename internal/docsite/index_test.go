@@ -1,18 +1,20 @@
-package docs
+package docsite
 
 import (
 	"flag"
 	"io/fs"
 	"os"
 	"testing"
+
+	"kith/docs"
 )
 
-var rewrite = flag.Bool("rewrite", false, "regenerate README.md")
+var rewrite = flag.Bool("rewrite", false, "regenerate docs/README.md")
 
 // repositoryIndex is the index for readers of the repository. A server generates its own index.
 const repositoryIndex = "README.md"
 
-const indexHeader = `<!-- Generated from chapters in docs.go: go test ./docs -run TestIndex -rewrite -->
+const indexHeader = `<!-- Generated from chapters in docsite.go: go test ./internal/docsite -run TestIndex -rewrite -->
 
 # Kith documentation
 
@@ -28,17 +30,18 @@ func TestIndex_MatchesChapters(t *testing.T) {
 	for _, c := range newSite(example()).chapters() {
 		want.line("\n## %s\n", c.Title)
 		for _, p := range c.Pages {
-			if _, err := fs.Stat(embedded, p.Name+".md"); err == nil {
+			if _, err := fs.Stat(docs.Files, p.Name+".md"); err == nil {
 				want.line("- [%s](%s.md): %s", p.Title, p.Name, p.About)
 			} else {
 				want.line("- [%s](http://127.0.0.1:8000%s/%s) (on a running server): %s", p.Title, home, p.Name, p.About)
 			}
 		}
 	}
+	const file = "../../docs/" + repositoryIndex
 	if *rewrite {
-		check(os.WriteFile(repositoryIndex, []byte(want.String()), 0o644))
+		check(os.WriteFile(file, []byte(want.String()), 0o644))
 	}
-	if string(must(os.ReadFile(repositoryIndex))) != want.String() {
-		t.Errorf("docs/%s is out of date; run go test ./docs -run TestIndex -rewrite", repositoryIndex)
+	if string(must(os.ReadFile(file))) != want.String() {
+		t.Errorf("docs/%s is out of date; run go test ./internal/docsite -run TestIndex -rewrite", repositoryIndex)
 	}
 }

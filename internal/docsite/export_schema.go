@@ -1,4 +1,4 @@
-package docs
+package docsite
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"kith/actors/pb"
+	"kith/docs"
 )
 
 const exportSchemaPath = home + "/export.schema.json"
@@ -17,7 +18,7 @@ const exportSchemaPath = home + "/export.schema.json"
 // function adds the definitions of the exported tables and of messages.
 func (s *site) exportSchema() []byte {
 	var schema object
-	check(json.Unmarshal(read("export.schema.json"), &schema))
+	check(json.Unmarshal(must(docs.Files.ReadFile("export.schema.json")), &schema))
 	definitions := schema["definitions"].(object)
 
 	used := &site{types: map[string]protoreflect.Descriptor{}}

@@ -1,10 +1,10 @@
-// Package docs builds the documentation that a server serves: the API reference, the guides in this
-// directory, the public .proto files, /openapi.json and /llms.txt.
+// Package docsite builds the documentation that a server serves: the API reference, the guides in
+// docs/, the public .proto files, /openapi.json and /llms.txt.
 //
 // The reference combines the running server's methods and policy with the comments and effects that
 // `make generate` writes to facts/. Pages are served as Markdown and as HTML. Code blocks that name
 // a file are run by test/docs, or by test/clients if they need a model.
-package docs
+package docsite
 
 import (
 	"archive/tar"
@@ -18,6 +18,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/policy"
+	"kith/docs"
 	"kith/sdk/typescript"
 	"kith/web"
 )
@@ -28,7 +29,7 @@ const (
 	llmsPath    = "/llms.txt"
 )
 
-//go:embed *.md export.schema.json facts look
+//go:embed facts look
 var embedded embed.FS
 
 // Server describes the running server whose API is documented.
@@ -75,7 +76,7 @@ type chapter struct {
 // chapters returns the pages that are not about one method.
 func (s *site) chapters() []chapter {
 	guide := func(name, about string) page {
-		text := string(read(name + ".md"))
+		text := string(must(docs.Files.ReadFile(name + ".md")))
 		title, _, _ := strings.Cut(strings.TrimPrefix(text, "# "), "\n")
 		return page{Name: name, Title: title, About: about, text: func() string { return text }}
 	}

@@ -1,4 +1,4 @@
-package docs
+package docsite
 
 import (
 	"io/fs"

@@ -1,4 +1,4 @@
-package docs
+package docsite
 
 import (
 	"io/fs"
@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"kith/docs"
 )
 
-var repository = os.DirFS("..")
+var repository = os.DirFS("../..")
 
 // written returns the files of the repository that have an extension.
 func written(extension string) (names []string) {
@@ -91,7 +93,7 @@ func TestThreatModel_EveryRowNamesExistingTests(t *testing.T) {
 
 func TestGuides_AreAllServed(t *testing.T) {
 	files := Files(example("dev"))
-	for _, name := range must(fs.Glob(embedded, "*.md")) {
+	for _, name := range must(fs.Glob(docs.Files, "*.md")) {
 		if _, body := files(home + "/" + name); body == nil && name != repositoryIndex {
 			t.Errorf("%s is in no chapter", name)
 		}

@@ -1,4 +1,4 @@
-package docs
+package docsite
 
 import (
 	"os"
@@ -70,7 +70,7 @@ func TestReference_CoversScriptEffects(t *testing.T) {
 	for _, m := range newSite(example()).methods {
 		methods[m.Name] = m
 	}
-	for _, file := range append(must(filepath.Glob("../actors/feature/*/*/*.txt")), "example/todos/todos.txt") {
+	for _, file := range append(must(filepath.Glob("../../actors/feature/*/*/*.txt")), "../../docs/example/todos/todos.txt") {
 		held := false // The tells of an earlier call are shown below this one.
 		for paragraph := range strings.SplitSeq(string(must(os.ReadFile(file))), "\n\n") {
 			call, outcome, _ := strings.Cut(paragraph, "\n----\n")
