@@ -99,7 +99,7 @@ func TestAlbums_TrollsCannotEmptyAlbum(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	g.WaitAndSettle(8 * 24 * time.Hour) // The pending items get no decision.
+	g.WaitAndSettle(8 * 24 * time.Hour) // The removal requests go unanswered.
 	if shown, kept := g.countVisible(g.people[2]), g.countVisible(g.people[1]); shown != 30 || kept != 40 {
 		t.Errorf("%d items are shown and %d kept, want 30 and 40", shown, kept)
 	}
