@@ -20,7 +20,7 @@ func anywhere(r *rand.Rand) Point {
 	return Point{math.Asin(2*r.Float64()-1) * 180 / math.Pi, r.Float64()*360 - 180}
 }
 
-// vectors returns the fields of the lines of a file that clients test with, too.
+// vectors returns the fields of each line in a file of test vectors, which the clients' tests also use.
 func vectors(t *testing.T, name string) (all [][]string) {
 	text, err := os.ReadFile("testdata/" + name)
 	if err != nil {
@@ -153,7 +153,7 @@ func TestStays_HomeAtBorderKeepsOneCell(t *testing.T) {
 	now := time.Unix(0, 0)
 	var s Stays
 	fixed, said := map[Area]bool{}, map[Area]bool{}
-	for range 400 { // Longer than a place is remembered, and with more places than that.
+	for range 400 { // More days and more places than Stays remembers.
 		now = now.Add(24 * time.Hour)
 		elsewhere := Fix{Point{home.Lat + .01 + r.Float64(), home.Lng + r.Float64()}, 20, now}
 		s.Report(elsewhere)
@@ -224,7 +224,7 @@ func TestCensus_TownMapPassesSurvey(t *testing.T) {
 	}
 }
 
-// grid returns a census of 40 by 40 squares, each of which has up to so many people.
+// grid returns a census of 40 by 40 squares, each with a random population up to the given maximum.
 func grid(t *testing.T, r *rand.Rand, around Point, side, most float64) *Census {
 	at := toVector(around)
 	east := vector{-at[1], at[0], 0}

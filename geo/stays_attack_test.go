@@ -13,8 +13,8 @@ import (
 
 var homes = flag.Int("homes", 300, "how many homes the attacker looks for")
 
-// An attacker sees the cell of somebody's phone at each of eight fixes a night, for 60 nights. They know the rule and
-// how fixes err, and compute the smallest area that holds 90 % of where the home may be.
+// An attacker sees the cell that a phone reports for eight fixes a night, for 60 nights. The attacker knows the
+// algorithm and the error distribution, and computes the smallest area that contains the home with 90% probability.
 func TestStays_HidesHomeForSixtyNights(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -51,17 +51,19 @@ func moved(p Point, east, north float64) Point {
 	return Point{p.Lat + north/metresPerDegree, p.Lng + east/metresPerDegree/math.Cos(p.Lat*math.Pi/180)}
 }
 
-// Most fixes err by about usualError metres in each direction. One in ten errs by rareError, and does not say so.
+// Most fixes are off by about usualError meters in each direction. One in ten is off by rareError, without reporting a
+// worse accuracy.
 const usualError, rareError = 12, 50
 
-// A rough fix says so. It is within its accuracy two times in three, as Android defines that.
+// A rough fix reports its poor accuracy. Two thirds of such fixes are within that radius, which is how Android defines
+// accuracy.
 const roughError, roughAccuracy = 265, 400
 
 func jitter(r *rand.Rand, p Point, by float64) Point {
 	return moved(p, r.NormFloat64()*by, r.NormFloat64()*by)
 }
 
-// fixAt returns a fix, which is rough with some chance.
+// fixAt returns a fix near p. The fix is rough with the given probability.
 func fixAt(r *rand.Rand, p Point, rough float64, now time.Time) Fix {
 	switch {
 	case r.Float64() < rough:
@@ -72,8 +74,8 @@ func fixAt(r *rand.Rand, p Point, rough float64, now time.Time) Fix {
 	return Fix{jitter(r, p, usualError), 20, now}
 }
 
-// nights returns how often each cell was news at home. From a phone that remembers, it is none if the last news lies in
-// it, or if the phone still says what it said on the way.
+// nights counts how often the phone reports each cell from home. If the phone remembers places, a report is not counted
+// when its cell contains the last counted cell, or repeats the cell reported on the way home.
 func nights(r *rand.Rand, home Point, rough float64, remembers bool) map[Area]int {
 	var phone Stays
 	news := map[Area]int{}
@@ -108,7 +110,7 @@ type gridPoint struct {
 const gridMetres = 40
 
 func newAttacker(r *rand.Rand, centre Point) (w attacker) {
-	const reach, samples, roughSamples = 1520, 60, 150 // The cell and its neighbours.
+	const reach, samples, roughSamples = 1520, 60, 150 // The cell and its neighbors.
 	for east := -reach; east <= reach; east += gridMetres {
 		for north := -reach; north <= reach; north += gridMetres {
 			p := moved(centre, float64(east), float64(north))
@@ -117,7 +119,8 @@ func newAttacker(r *rand.Rand, centre Point) (w attacker) {
 				chance[At(jitter(r, p, usualError), Finest)] += .9 / samples
 				chance[At(jitter(r, p, rareError), Finest)] += .1 / samples
 			}
-			same := rand.New(rand.NewPCG(1, 1)) // So that the chances of neighbouring points fit together.
+			// Use the same samples for all points, so that their probabilities are comparable.
+			same := rand.New(rand.NewPCG(1, 1))
 			for range roughSamples {
 				chance[new(Stays).Report(fixAt(same, p, 1, time.Time{}))] += 1.0 / roughSamples
 			}
@@ -127,8 +130,9 @@ func newAttacker(r *rand.Rand, centre Point) (w attacker) {
 	return w
 }
 
-// finds returns the km² in which the home is. A phone that remembers draws one cell for a place, so only the first time
-// of each cell says something. The watcher also counts all times, and gets that area if the home is in it.
+// finds returns the area, in km², to which the attacker can narrow down the home. A phone that remembers places picks
+// one cell per place, so only the first report of each cell is informative. The attacker also tries counting all
+// reports, and uses that area if it is smaller and contains the home.
 func (w attacker) finds(home Point, news map[Area]int) float64 {
 	once := w.narrows(news, 1)
 	if all := w.narrows(news, math.MaxInt); len(all) < len(once) &&
@@ -138,9 +142,10 @@ func (w attacker) finds(home Point, news map[Area]int) float64 {
 	return float64(len(once)) * gridMetres * gridMetres / 1e6
 }
 
-// narrows returns the fewest points that hold 90 % of where the home may be, if each cell counts at most so many times.
+// narrows returns the smallest set of points that contains the home with 90% probability. The parameter most limits how
+// many reports of each cell are counted.
 func (w attacker) narrows(news map[Area]int, most int) (points []int) {
-	const unseen = 1e-5 // The chance of what no sample has shown.
+	const unseen = 1e-5 // The probability of a cell that no sample produced.
 	odds := make([]float64, len(w))
 	sum := 0.0
 	for cell, times := range news {

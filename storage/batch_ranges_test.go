@@ -13,8 +13,8 @@ import (
 	"kith/storage/kv"
 )
 
-// It commits random groups as they are, and with as many ranges as possible deleted row by
-// row. The results must be the same.
+// The test commits random groups twice: unchanged, and with range deletes replaced by point deletes where possible. The
+// results must be the same.
 func TestRangeDelete_PointDeletesAreEquivalent(t *testing.T) {
 	for _, limit := range []int{0, 1, 7, 30, maxPointDeletes} {
 		rng := rand.New(rand.NewPCG(uint64(limit), 1))

@@ -124,7 +124,7 @@ func loaded(b *testing.B) (*DB, *messageGenerator) {
 	return d, m
 }
 
-// settled waits until nothing is flushed or compacted.
+// settled waits until no flush or compaction is running.
 func (d *DB) settled() {
 	for busy := true; busy; time.Sleep(10 * time.Millisecond) {
 		p := d.db.Metrics()

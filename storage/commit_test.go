@@ -42,7 +42,7 @@ func TestCommit_AppliesWritesInOrder(t *testing.T) {
 	}
 }
 
-// model is what a store should contain.
+// model holds the expected contents of a store.
 type model map[string]string
 
 func (m model) apply(group []kv.Write) {
@@ -58,7 +58,7 @@ func (m model) apply(group []kv.Write) {
 	}
 }
 
-// scan returns what Scan should yield.
+// scan returns the rows that Scan should yield.
 func (m model) scan(lower, upper string, reverse bool) []string {
 	var rows []string
 	for _, k := range slices.Sorted(maps.Keys(m)) {

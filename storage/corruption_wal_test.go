@@ -86,8 +86,7 @@ func tornLog(t *testing.T, first, message int) (fs *vfs.MemFS, path string, befo
 	return fs, path, before, read(t, fs, path)
 }
 
-// tear returns a log as a power cut can leave it: some sectors have the content before
-// the write, the others that after it.
+// tear simulates a torn write to a log: each sector has either its old or its new content.
 func tear(before, after []byte, landed func(sector int) bool) []byte {
 	b := make([]byte, len(after))
 	copy(b, before)
@@ -129,7 +128,7 @@ func TestWAL_ForgedRecordInTornLogIsNotDamage(t *testing.T) {
 			}
 			check("half is lost", func(s int) bool { return !lost[s] })
 			if message > 3_000 {
-				continue // Pebble would spend seconds on it, trying every bit.
+				continue // Pebble would spend seconds looking for a flipped bit.
 			}
 			d := mustOpen(t, small(fs))
 			if val, _, err := d.Get([]byte("a")); len(val) != 300+first || err != nil {
@@ -185,8 +184,8 @@ func TestWAL_DetectsBadRecordInMiddle(t *testing.T) {
 	}
 }
 
-// If somebody restores the manifest of a backup together with its marker, Pebble would delete
-// all tables that it does not name.
+// If an operator restored an old manifest and its marker from a backup, Pebble would delete all tables that the
+// manifest does not list.
 func TestManifest_RejectsOlderCopy(t *testing.T) {
 	fs := vfs.NewMem()
 	one := func(named string) (name string) {

@@ -229,7 +229,7 @@ func TestFault_OnStuckCommit(t *testing.T) {
 	}
 	h.arm = false
 	h.release <- struct{}{}
-	<-committed // it may or may not have been stored
+	<-committed // the commit may or may not have been stored
 	if err := d.Commit([]kv.Write{row("a", "3")}); !errors.Is(err, ErrStuck) {
 		t.Errorf("the next commit = %v, want ErrStuck", err)
 	}

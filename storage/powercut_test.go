@@ -11,13 +11,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
-// An outage is a power cut before one of the changes to a disk. A part of what was not
-// synced may survive.
+// An outage cuts the power just before a chosen disk operation. Some unsynced data may survive.
 type outage struct {
 	disk  *vfs.MemFS
 	acked atomic.Int64 // groups that are durable
 
-	mu    sync.Mutex // guards what is below
+	mu    sync.Mutex // guards the fields below
 	rng   *rand.Rand
 	left  int        // changes before the power cut
 	after *vfs.MemFS // the disk after the power cut; nil before it
@@ -43,9 +42,8 @@ func (o *outage) MaybeError(op errorfs.Op) error {
 	return nil
 }
 
-// Whenever the power fails, even while the store is being opened after an earlier power
-// cut, it can be opened again, has everything that was acknowledged, and is not
-// reported as damaged. One store in five is not encrypted.
+// After any power cut, even one during recovery from an earlier cut, the store must open, contain every acknowledged
+// write, and report no damage. One store in five is not encrypted.
 func TestOpen_SucceedsAfterEveryPowerCut(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

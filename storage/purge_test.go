@@ -163,7 +163,7 @@ func TestPurge_LosesNoCommit(t *testing.T) {
 			}
 			mustClose(t, d)
 			if o.after == nil {
-				return // The purge was quicker.
+				return // The purge finished before the power cut.
 			}
 			cuts.Add(1)
 			d = mustOpen(t, small(o.after))

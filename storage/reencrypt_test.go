@@ -75,7 +75,7 @@ func TestReencrypt_RunsBesideCommitsAndPurge(t *testing.T) {
 	must(t, <-purged)
 }
 
-// An empty WAL needs no key yet, but its header commits it to one.
+// An empty WAL has no encrypted data yet, but its header already names a key.
 func TestReencrypt_ReplacesEmptyWAL(t *testing.T) {
 	t.Parallel()
 	disk := vfs.NewCrashableMem()

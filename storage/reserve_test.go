@@ -14,7 +14,7 @@ import (
 type smallDisk struct {
 	vfs.FS
 
-	mu    sync.Mutex // guards what is below
+	mu    sync.Mutex // guards the fields below
 	room  int64
 	taken map[string]int64
 }

@@ -339,7 +339,7 @@ func TestFault_LogCreationErrorIsHiddenFromPebble(t *testing.T) {
 	cfg.Fatal = func(error) {}
 	d := mustOpen(t, cfg)
 	disk.On()
-	go func() { // It blocks forever, with Pebble's locks.
+	go func() { // This goroutine blocks forever while it holds Pebble's locks.
 		for i := 0; d.Commit(numbered(i)) == nil; i++ {
 		}
 	}()

@@ -56,10 +56,10 @@ func TestApply_VisibleAtOnceAndDurableAfterSync(t *testing.T) {
 	}
 }
 
-// sentRows are those of sent. Some are in a table, and the last one was never synced.
+// sentRows lists the rows of the store that sent sends. Some are in a table, and the last one was never synced.
 const sentRows = "a=1 b=2 c=3 "
 
-// sent returns what Send writes, and where each of its files has its first byte and ends.
+// sent returns the stream that Send writes, and the start and end offsets of each file in the stream.
 func sent(t *testing.T) (stream []byte, files map[string][2]int) {
 	dir := t.TempDir()
 	d := mustOpen(t, onDisk(filepath.Join(dir, "db")))
@@ -89,10 +89,10 @@ func sent(t *testing.T) (stream []byte, files map[string][2]int) {
 	}
 }
 
-// received returns the rows and the incarnation of the store that a stream makes.
+// received creates a store from a stream, and returns its rows and incarnation.
 func received(t *testing.T, stream []byte) (rows string, incarnation uint64, err error) {
 	dir := filepath.Join(t.TempDir(), "db")
-	keys := keyring.InMemory() // Each node has its own.
+	keys := keyring.InMemory() // Each node has its own keyring.
 	if err := Receive(bytes.NewReader(stream), Location{dir, keys}, 77); err != nil {
 		if _, statErr := os.Stat(filepath.Join(dir, identityFile)); statErr == nil {
 			t.Errorf("a copy has its identity after the error %v", err)
@@ -102,7 +102,7 @@ func received(t *testing.T, stream []byte) (rows string, incarnation uint64, err
 	cfg := onDisk(dir)
 	cfg.Keys = keys
 	cfg.Logger = slog.New(slog.DiscardHandler)
-	cfg.Fatal = func(error) {} // Reading returns it, too.
+	cfg.Fatal = func(error) {} // The read also returns the error.
 	d, err := Open(cfg)
 	if err != nil {
 		return "", 0, err

@@ -18,10 +18,10 @@ import (
 	"kith/storage"
 )
 
-// messageSent is the number of that event, which never changes.
+// messageSent is the event number of MessageSent, which never changes.
 const messageSent = 0x10
 
-// ownRouter is that of the node which reads entries in these tests.
+// ownRouter is the router ID of the node that reads entries in these tests.
 const ownRouter = 5
 
 func allFeatures(t testing.TB) *entity.Registry {
@@ -32,7 +32,8 @@ func allFeatures(t testing.TB) *entity.Registry {
 	return registry
 }
 
-// entryOfMessages returns an entry with some messages to one group of twenty, a third of which have come through ownRouter.
+// entryOfMessages returns an entry with messages to a group of 20 members. A third of the messages came through
+// ownRouter.
 func entryOfMessages(t testing.TB, registry *entity.Registry, first, count uint64) *entry {
 	body, err := (&pb.MessageSent{Content: pb.TextContent(strings.Repeat("word ", 20))}).MarshalVT()
 	if err != nil {
@@ -41,7 +42,7 @@ func entryOfMessages(t testing.TB, registry *entity.Registry, first, count uint6
 	e := &entry{results: host.CommitResults{Revision: first, Written: []uint64{9}}}
 	audience := &entity.Audience{Users: make([]uint64, 20)}
 	for seq := first; seq < first+count; seq++ {
-		// It cannot fail.
+		// Marshaling this message cannot fail.
 		text, _ := (&pb.PeerEvent{
 			Of:   &pb.PeerRef{Tenant: 1, Kind: pb.Kind_CONVERSATION, Id: 9},
 			Type: messageSent,
@@ -83,7 +84,7 @@ func TestEntry_RoundTripsEveryKindOfWrite(t *testing.T) {
 	}
 }
 
-// Whatever a node accepts as an entry, it can write again without changing it.
+// Every entry that a node can decode must survive being encoded again without changes.
 func FuzzEntry(f *testing.F) {
 	registry := allFeatures(f)
 	f.Add(encoded(f, entryOfMessages(f, registry, 1, 3)))
@@ -112,7 +113,8 @@ func FuzzEntry(f *testing.F) {
 	})
 }
 
-// BenchmarkEntry measures what a cluster adds to a group of messages: on the leader, and on a follower, with files in memory.
+// BenchmarkEntry measures the cost of replicating a batch of messages, on the leader and on a follower. Files are kept
+// in memory.
 func BenchmarkEntry(b *testing.B) {
 	registry := allFeatures(b)
 	for _, count := range []uint64{1, 200} {

@@ -5,7 +5,7 @@ import "testing"
 func TestPeer_KeepsAnnouncedAddressOverStaleOne(t *testing.T) {
 	p := &peer{}
 	p.listedAt("old")
-	p.addr.Store(new("said")) // It has opened a stream, and its first heartbeat is on its way.
+	p.addr.Store(new("said")) // The peer has opened a stream, but its first heartbeat has not arrived yet.
 	for _, step := range [][2]string{{"old", "said"}, {"moved", "moved"}} {
 		p.listedAt(step[0])
 		if p.address().addr != step[1] {

@@ -15,8 +15,8 @@ import (
 	"kith/actors/sim"
 )
 
-// A simNode is a group in one thread. Its machine, router, publisher and proposer are real. It replaces the goroutines of
-// group.go and leader.go by tasks and events, and their streams by those below.
+// A simNode is a single-threaded version of group. Its machine, router, publisher and proposer are real. Tasks and
+// events replace the goroutines of group.go and leader.go, and simStream replaces their streams.
 type simNode struct {
 	*rafttest.Node
 	s    *simulation
@@ -29,9 +29,9 @@ type simNode struct {
 	carrier   *rafttest.Task
 	applying  raft.Entry
 
-	part   raft.Status // as steer knows it
-	term   *simTerm    // nil: it does not lead
-	stream *simStream  // to the leader; nil: there is none
+	part   raft.Status // the last status that runRoles saw
+	term   *simTerm    // nil unless the node is the leader
+	stream *simStream  // the stream to the leader, or nil
 }
 
 // Start implements rafttest.App.
@@ -103,7 +103,7 @@ func (n *simNode) publish(t *rafttest.Task) {
 	}
 }
 
-// simAwayAfter is downTimeout, for faults that last three seconds at most.
+// simAwayAfter replaces downTimeout, because simulated faults last at most three seconds.
 const simAwayAfter = 1500 * time.Millisecond
 
 func (n *simNode) checkLeaderContact(touched time.Duration) {
@@ -150,16 +150,16 @@ func (n *simNode) attach(index uint64, l leaderConn, ended func() bool) {
 	n.enqueue(publishJob{index: index, do: func() { n.router.attach(l, ended) }})
 }
 
-// A simTerm is the time in which a node leads.
+// A simTerm is a node's term as leader.
 type simTerm struct {
 	n         *simNode
 	number    uint64
 	host      *sim.Term
 	proposer  proposer
 	committer *rafttest.Task
-	open      bool         // its entities have begun to run
-	proposed  []byte       // the data of its last entry
-	arriving  *entity.Call // the one that is being ordered, as its client has sent it
+	open      bool         // whether the term's entities have started
+	proposed  []byte       // the data of the last proposed entry
+	arriving  *entity.Call // the call being submitted, as its client sent it
 }
 
 func (n *simNode) lead(number uint64) {
@@ -205,7 +205,8 @@ func (t *simTerm) propose(e *entry) (err error) {
 	return err
 }
 
-// SubmitWithID checks a call that was decoded, and orders the original, by which the oracle knows it.
+// SubmitWithID checks that a decoded call equals the original. It then submits the original, because the oracle uses it
+// to identify the call.
 func (t *simTerm) SubmitWithID(call *entity.Call, callID host.CallID) {
 	if sent := t.arriving; sent != nil {
 		if call.Method != sent.Method || call.To != sent.To || call.Caller != sent.Caller ||
@@ -221,8 +222,8 @@ func (t *simTerm) Refuse(_ host.CallID, why *entity.Error) {
 	t.n.Fail("a call cannot be read: %w", why)
 }
 
-// A simStream takes commands to the leader. Like TCP, it keeps their order, holds them during a partition, and still
-// delivers them when its sender has given it up.
+// A simStream carries commands to the leader. Like TCP, it keeps their order, holds them during a partition, and still
+// delivers them after the sender has abandoned the stream.
 type simStream struct {
 	from    *simNode
 	to      *simTerm // nil until the leader has accepted it
@@ -231,7 +232,7 @@ type simStream struct {
 	broken  bool // nothing more arrives
 }
 
-// breakOneIn is how many frames a stream carries in a storm, on average.
+// breakOneIn is the average number of frames that a stream carries before an injected fault breaks it.
 const breakOneIn = 60
 
 // dial opens a stream to the leader.
@@ -243,7 +244,7 @@ func (n *simNode) dial() {
 	n.Sim.After(n.Latency(), func() { s.accept(leader, term) })
 }
 
-// accept is readCalls.
+// accept simulates readCalls, in which the leader accepts a stream.
 func (s *simStream) accept(leader *simNode, term uint64) {
 	n := s.from
 	s.to = leader.term
@@ -272,7 +273,7 @@ func (s *simStream) end() {
 	}
 }
 
-// redial lets the sender give the stream up, and open another one.
+// redial makes the sender abandon the stream and open a new one.
 func (s *simStream) redial() {
 	n := s.from
 	n.After(n.Latency(), func() {
@@ -325,7 +326,7 @@ func (s *simStream) deliver(after time.Duration) {
 	})
 }
 
-// reversingConn is a line with a bug: of the commands that it gets at once, it sends the last one first.
+// reversingConn is a connection with a deliberate bug: it sends the last command of each batch first.
 type reversingConn struct {
 	leaderConn
 	n    *simNode

@@ -18,23 +18,24 @@ import (
 
 var steps = flag.Int("steps", 3000, "how much happens in one simulation")
 
-// A simulation is a cluster in one thread: the calls and the oracle of package sim, on the faults of package rafttest.
+// A simulation is a single-threaded cluster. It combines the calls and the oracle of package sim with the faults of
+// package rafttest.
 type simulation struct {
 	cluster     *sim.Cluster
 	mutant      mutant.ID
 	incarnation uint64
-	nodes       map[uint64]*simNode // the last life of each
+	nodes       map[uint64]*simNode // the most recently started instance of each node
 	terms       map[uint64]*simTerm
 }
 
 // These mutants are in the simulated nodes and clients, so they need no build tag.
 const (
-	newIDs        mutant.ID = "new-ids"        // clients repeat calls with other request ids
-	eventsLost    mutant.ID = "events-lost"    // sessions do not hear what an earlier leader has committed and not told
-	viewAhead     mutant.ID = "view-ahead"     // the leader's store has a group before the log has
-	outOfOrder    mutant.ID = "out-of-order"   // open commands are sent again in another order
-	attachesEarly mutant.ID = "attaches-early" // they are sent again before the entries that answer them are passed on
-	forgetsStream mutant.ID = "forgets-stream" // the leader takes a new stream while commands of the earlier one are on their way
+	newIDs        mutant.ID = "new-ids"        // clients retry calls with new request IDs
+	eventsLost    mutant.ID = "events-lost"    // sessions miss events that an earlier leader committed but did not publish
+	viewAhead     mutant.ID = "view-ahead"     // the leader's store gets a batch before the log does
+	outOfOrder    mutant.ID = "out-of-order"   // pending commands are resent in a different order
+	attachesEarly mutant.ID = "attaches-early" // pending commands are resent before their results are published
+	forgetsStream mutant.ID = "forgets-stream" // the leader accepts a new stream while the old one has commands in flight
 )
 
 func simulate(t *testing.T, o rafttest.Options, steps int, active mutant.ID) (digest uint64, err error) {
@@ -69,7 +70,7 @@ func (s *simulation) Read(db *storage.DB) (raft.EntryID, rafttest.Members, error
 
 // Encode implements rafttest.App.
 func (s *simulation) Encode(m rafttest.Members) []byte {
-	data, _ := (&entry{membership: s.membership(m)}).encode() // Only replies and events can fail.
+	data, _ := (&entry{membership: s.membership(m)}).encode() // Only replies and events can fail to encode.
 	return data
 }
 
@@ -84,7 +85,7 @@ func (s *simulation) membership(m rafttest.Members) *membership {
 	return r
 }
 
-// Nothing that was sent to anybody by any node may be lost, doubled, reordered, or shown to people who may not see it.
+// Data that any node has sent to a client must never be lost, duplicated, reordered, or shown to a user without access.
 func TestSimulatedCluster_BehavesLikeOneServer(t *testing.T) {
 	rafttest.Seeds(t, "./actors/cluster", 2, func(o rafttest.Options) error {
 		_, err := simulate(t, o, *steps, mutant.None)

@@ -35,7 +35,7 @@ func TestAsk_QueryAsksAsViewerWithinLimit(t *testing.T) {
 	}
 }
 
-// unreadableEntity is rows of which those of one entity are damaged.
+// unreadableEntity is a Reader that fails to read the rows of one entity.
 type unreadableEntity struct {
 	entity.Reader
 	ref entity.Ref

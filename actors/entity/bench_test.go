@@ -10,8 +10,8 @@ import (
 	"kith/actors/policy"
 )
 
-// One message: a Step that emits a history event and remembers its request.
-// What it wrote is durable before the next.
+// BenchmarkStep measures one message: a Step that emits a history event and records its request ID. Each Step's writes
+// are durable before the next Step runs.
 func BenchmarkStep(b *testing.B) {
 	reg, err := Registry()
 	if err != nil {
@@ -43,7 +43,7 @@ func BenchmarkStep(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		if i%len(ids) == 0 {
-			env.Now = env.Now.Add(40 * time.Hour) // The ids are new again.
+			env.Now = env.Now.Add(40 * time.Hour) // Let the request IDs expire, so that they can be reused.
 		}
 		run(send, ids[i%len(ids)])
 	}

@@ -12,10 +12,10 @@ import (
 	"kith/storage/kv"
 )
 
-// A message costs one row, however many there are, and a 64th of another one.
+// Each message writes only its event row. Deduplication adds one row per 64 messages.
 func TestInlineReply_NeedsNoRow(t *testing.T) {
 	w := newSigned(t)
-	const messages = 5000 // More than are kept apart in memory.
+	const messages = 5000 // More than the memory tracks individually.
 	for i := range messages {
 		out := w.request(ann, fmt.Sprint(i), Say("x"))
 		wantNew(t, "a message", out)
@@ -53,7 +53,7 @@ func TestInlineReply_SurvivesSweepThatFinishesSegment(t *testing.T) {
 	wantRepeat(t, "a retry", w.request(ann, "7", Say("x")), 7)
 }
 
-// answer is what the row of an event says of a request.
+// answer returns the inline reply that is stored in an event's row.
 func (w *fixture) answer(seq uint64) entity.RowReply {
 	row, _, err := w.store.Rows().Get(entity.LogKey(one, seq))
 	if err != nil {
@@ -66,7 +66,8 @@ func (w *fixture) answer(seq uint64) entity.RowReply {
 	return h.Answer
 }
 
-// The hash of a text is no longer there than the text.
+// Rewriting or deleting an event removes its inline reply, which contains a hash of the text. Retries of the request
+// must still be detected.
 func TestInlineReply_OutlivesItsEvent(t *testing.T) {
 	for name, end := range map[string]*Act{"rewritten": Revise(1, "y"), "deleted": DropEvents(1, 1)} {
 		for _, reload := range []bool{false, true} {
@@ -103,8 +104,7 @@ func TestInlineReply_OutlivesItsEvent(t *testing.T) {
 	}
 }
 
-// What a Step does follows from rows, whatever its entity remembers, and whatever the
-// clock does.
+// A Step's outcome must not depend on the entity's cache, even if the clock jumps.
 func TestInlineReply_FoundWithColdCache(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 0))
@@ -117,7 +117,7 @@ func TestInlineReply_FoundWithColdCache(t *testing.T) {
 				w.restart()
 			case p < 4:
 				w.env.Now = w.env.Now.Add(time.Duration(rng.IntN(30)) * time.Hour)
-			case p == 4: // It was ahead.
+			case p == 4: // Set the clock back.
 				w.env.Now = w.env.Now.Add(-time.Duration(rng.IntN(60)) * time.Hour)
 			}
 			acts := []*Act{Say("x")}
@@ -148,7 +148,7 @@ func TestInlineReply_FoundWithColdCache(t *testing.T) {
 	}
 }
 
-// Where there are too many for a moderate memory, requests get rows again.
+// When a log has too many inline replies to index in memory, new requests get their own rows.
 func TestInlineReply_BoundedInBusyLog(t *testing.T) {
 	w := newSigned(t)
 	n := entity.SegmentEvents * (entity.MaxLists + 10)
@@ -173,7 +173,8 @@ func TestInlineReply_BoundedInBusyLog(t *testing.T) {
 	}
 }
 
-// Half a word is looked for, and no hash keeps one person's requests from another's.
+// Fingerprints are short and can collide between users, so an inline reply must match only requests from the event's
+// author.
 func TestInlineReply_VisibleOnlyToAuthor(t *testing.T) {
 	w := newSigned(t)
 	wantNew(t, "ann's", w.request(ann, "r", Say("x")))
@@ -199,9 +200,9 @@ func TestInlineReply_SurvivesClockSetBack(t *testing.T) {
 	w.env.Now = start.AddDate(0, 0, 3)
 	wantNew(t, "after the window", w.request(ann, "r", Say("y")))
 	w.env.Now = start.Add(time.Hour)
-	w.must(Revise(1, "z")) // The first result is to be had again.
+	w.must(Revise(1, "z")) // Makes the first result available again.
 	wantRepeat(t, "the last", w.request(ann, "r", Say("y")), entity.SegmentEvents+2)
-	// The list of the first segment is gone, for whoever remembers it, too.
+	// The first segment's list was deleted, so a warm cache must not use it either.
 	second := w.call(ann, &TallyRequest{CounterId: 1, RequestId: fmt.Sprint(start.Unix()), Acts: []*Act{Say("x")}})
 	cold := spell(entity.NewMemory(one, w.open).Step(w.reg, second, w.env))
 	if warm := spell(w.step(second)); warm != cold {

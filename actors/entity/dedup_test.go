@@ -9,7 +9,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// request runs a program of a caller's with a request id.
+// request runs acts as the given caller, with a request ID.
 func (w *fixture) request(by entity.Caller, id string, acts ...*Act) entity.Outcome {
 	w.Helper()
 	if w.signed {
@@ -18,14 +18,14 @@ func (w *fixture) request(by entity.Caller, id string, acts ...*Act) entity.Outc
 	return w.step(w.call(by, &DoRequest{CounterId: 1, RequestId: id, Acts: acts}))
 }
 
-// bothWays runs a test twice: with requests that get rows, and with ones whose answers the
-// log has.
+// bothWays runs a test twice: with replies stored in their own rows, and with replies stored inline in the log.
 func bothWays(t *testing.T, test func(t *testing.T, start func() *fixture)) {
 	t.Run("rows", func(t *testing.T) { test(t, func() *fixture { return newFixture(t) }) })
 	t.Run("log", func(t *testing.T) { test(t, func() *fixture { return newSigned(t) }) })
 }
 
-// newSigned is a world in which ann and bob sign, and requests are answered in numbers.
+// newSigned returns a fixture that stores replies inline in the log. For that, ann and bob have author numbers, and
+// replies contain only numbers.
 func newSigned(t *testing.T, others ...entity.Feature) *fixture {
 	w := newFixture(t, others...)
 	for i, who := range []string{"ann", "bob"} {
@@ -35,7 +35,7 @@ func newSigned(t *testing.T, others ...entity.Feature) *fixture {
 	return w
 }
 
-// wantRepeat checks that an outcome is the first result of a request, again.
+// wantRepeat checks that a request was detected as a retry: it returns the original result and has no effects.
 func wantRepeat(t *testing.T, what string, out entity.Outcome, want ...uint64) {
 	t.Helper()
 	if out.Err != nil || !out.Repeat || len(out.Writes)+len(out.Events)+len(out.Tells)+len(out.Signals) > 0 {
@@ -45,7 +45,7 @@ func wantRepeat(t *testing.T, what string, out entity.Outcome, want ...uint64) {
 	wantNumbers(t, what, out.Reply.(interface{ GetNumbers() []uint64 }).GetNumbers(), want...)
 }
 
-// wantNew checks that an outcome is that of a request nobody has sent before.
+// wantNew checks that a request succeeded and was not treated as a retry.
 func wantNew(t *testing.T, what string, out entity.Outcome) {
 	t.Helper()
 	if out.Err != nil || out.Repeat {
@@ -69,7 +69,7 @@ func TestDedup_RetryGetsFirstResult(t *testing.T) {
 			wantRepeat(t, name, w.request(ann, "r", say...), 1, 1)
 			between(w)
 			wantCode(t, w.request(ann, "r", Say("another body")).Err, entity.Conflict)
-			// By another method the same fields are another request.
+			// The same fields sent to a different method are a different request.
 			c := w.call(ann, &RedoRequest{CounterId: 1, RequestId: "r", Acts: say})
 			wantCode(t, w.step(c).Err, entity.Conflict)
 			if got := w.must(Get("a")); got[0] != 1 {
@@ -88,7 +88,7 @@ func TestDedup_IDIsScopedToUserAndDevice(t *testing.T) {
 		wantNew(t, "ann's laptop", w.request(laptop, "r", Say("2")))
 		wantNew(t, "bob's phone", w.request(bob, "r", Say("3")))
 		wantNew(t, "another id", w.request(ann, "r2", Say("4")))
-		// The seam between device and id is seen.
+		// The boundary between the device ID and the request ID matters.
 		odd := ann
 		odd.Device = "phoner"
 		wantNew(t, "another device", w.request(odd, "2", Say("5")))
@@ -124,7 +124,7 @@ func TestDedup_DetectsRetryWhilePending(t *testing.T) {
 	})
 }
 
-// What was pending when the memory was read anew is known once it is durable.
+// A request that was pending when the cache was reloaded must still be deduplicated after it becomes durable.
 func TestDedup_DetectsRetryAfterLoadWhilePending(t *testing.T) {
 	bothWays(t, func(t *testing.T, start func() *fixture) {
 		w := start()
@@ -139,8 +139,7 @@ func TestDedup_DetectsRetryAfterLoadWhilePending(t *testing.T) {
 	})
 }
 
-// An entity may answer requests without having a log: a list of devices has
-// no events.
+// Deduplication must also work for an entity that has no events.
 func TestDedup_WorksWithoutLog(t *testing.T) {
 	w := newFixture(t)
 	wantNew(t, "first", w.request(ann, "r", Add("a")))
@@ -172,7 +171,7 @@ func TestDedup_ExpiresAfterWindow(t *testing.T) {
 	}
 }
 
-// Rule 9: old ids go in ranges, and the store stops growing.
+// Expired request IDs are removed with range deletes, so the store stops growing.
 func TestDedup_StoreStopsGrowing(t *testing.T) {
 	w := newFixture(t)
 	start := w.env.Now
@@ -204,7 +203,7 @@ func TestDedup_StoreStopsGrowing(t *testing.T) {
 	if _, _, _, known := w.memory(one).Held(); known > limit+16 {
 		t.Errorf("memory knows %d requests, want at most %d", known, limit+16)
 	}
-	// One range for each bucket that has ended, and none without rows in it.
+	// Expect one range delete for each expired bucket that has rows.
 	if ranges < 50 || ranges > 24*7*3/8 {
 		t.Errorf("%d ranges were dropped, want one for each of about 60 buckets", ranges)
 	}
@@ -222,9 +221,8 @@ func TestDedup_WritesNoNeedlessRangeDelete(t *testing.T) {
 	}
 }
 
-// A clock that was ahead makes nothing run twice once it is set right. What it has named
-// is known until its own time has passed: that costs a hash, and forgetting it too soon
-// a second message.
+// Correcting a clock that was ahead must not make a request run twice. A request ID with a future timestamp is kept
+// until that time has passed: keeping it costs only a hash, while dropping it early could duplicate a message.
 func TestDedup_HandlesClockThatWasAhead(t *testing.T) {
 	for _, reload := range []bool{true, false} {
 		w := newFixture(t)
@@ -262,8 +260,8 @@ func TestDedup_PendingRequestExpires(t *testing.T) {
 	})
 }
 
-// Who sends very much in a window is looked up instead of loaded: memory and
-// the first Step after a reload stay bounded.
+// The request IDs of a very active sender are looked up on demand instead of loaded. This bounds memory and the cost of
+// the first Step after a reload.
 func TestDedup_HandlesHeavySender(t *testing.T) {
 	w := newFixture(t)
 	n := entity.MaxLoaded + 500
@@ -298,7 +296,7 @@ func TestDedup_CacheIsBounded(t *testing.T) {
 	limit := 0
 	m := w.memory(one)
 	for i := range 2 * entity.MaxRequestBytes / entity.RequestBytes {
-		// They reach no store, which would take most of the time.
+		// Skip the store, because committing would take most of the test's time.
 		c := w.call(ann, &DoRequest{CounterId: 1, RequestId: fmt.Sprint(i), Acts: []*Act{Now()}})
 		m.MarkDurable(m.Step(w.reg, c, w.env).Version)
 		_, bytes := m.RowBytes()

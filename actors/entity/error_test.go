@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Clients depend on every number here: it may grow and must not change.
+// Clients depend on these numbers. New codes can be added, but existing codes must not change.
 func TestCode_NumbersAreStable(t *testing.T) {
 	want := []string{
 		"internal 500 100", "invalid 400 107", "unauthorized 401 101", "denied 403 103", "not_found 404 404",

@@ -12,7 +12,7 @@ import (
 	"kith/actors/pb"
 )
 
-// What tests outside the package need of its insides.
+// This file exports internals for the tests outside the package.
 
 const (
 	MaxMemoryBytes  = maxMemoryBytes
@@ -26,7 +26,7 @@ const (
 	ProgressRows    = progressRows
 )
 
-// A Header is what an event row says in clear.
+// A Header is the decoded header of an event row.
 type Header struct {
 	Class   pb.Class
 	Number  uint32
@@ -35,10 +35,10 @@ type Header struct {
 	At      int64
 	By      uint32
 	KeyID   uint64
-	Answer  RowReply // what ends the row; zero: nothing
+	Answer  RowReply // the inline reply at the end of the row, or zero
 }
 
-// A RowReply is what an event row says of a request.
+// A RowReply is the inline reply of an event row.
 type RowReply struct {
 	Given   bool
 	Word    uint64
@@ -50,7 +50,7 @@ func (h Header) internal() *header {
 	return &header{h.Class, h.Number, h.Ordinal, h.Prev, h.At, h.By, h.KeyID}
 }
 
-// AppendEvent makes an event row, whose body is given in bytes.
+// AppendEvent encodes an event row from a header and an encoded body.
 func AppendEvent(seq uint64, h Header, body []byte) []byte {
 	row, err := appendEvent(nil, seq, h.internal(), &pb.Unreadable{})
 	if err != nil {
@@ -63,7 +63,7 @@ func AppendEvent(seq uint64, h Header, body []byte) []byte {
 	return row
 }
 
-// ParseEvent splits an event row.
+// ParseEvent splits an event row into its header and body.
 func ParseEvent(seq uint64, val []byte) (Header, []byte, error) {
 	h, body, err := parseEvent(seq, val)
 	a, given := parseInlineReply(val)
@@ -79,7 +79,7 @@ func HeaderOf(e *Event) Header {
 // SetHeader gives an event the header that its row would have.
 func (e *Event) SetHeader(h Header) { e.header = *h.internal() }
 
-// EventTypes returns every type of events.
+// EventTypes returns all event types.
 func (r *Registry) EventTypes() (all []*EventType) {
 	return slices.Collect(maps.Values(r.events.byNumber))
 }
@@ -93,24 +93,24 @@ func LogKey(r Ref, seq uint64) []byte { return logKey(nil, r, seq) }
 // RowKey is the key of any row.
 func RowKey(r Ref, table uint32, k Key) []byte { return rowKey(nil, r, table, k) }
 
-// Range is where the rows of a table of an entity lie.
+// Range returns the key range of an entity's table.
 func Range(r Ref, table uint32) (lower, upper []byte) {
 	lower = rowKey(nil, r, table, nil)
 	return lower, prefixEnd(lower)
 }
 
-// System is where the rows of a shard's own table lie.
+// System returns the key range of a table that belongs to a shard.
 func System(shard uint16, table uint32) (lower, upper []byte) {
 	lower = systemPrefix(shard, table)
 	return lower, prefixEnd(lower)
 }
 
-// Held is how much a Memory holds: rows, pending rows and events, requests.
+// Held returns the numbers of cached rows, pending rows, pending events and requests in m.
 func (m *Memory) Held() (rows, pending, events, requests int) {
 	return len(m.rows), len(m.pending), len(m.events), m.requests.count
 }
 
-// RowBytes is what a Memory believes that it holds.
+// RowBytes returns m's own estimate of the bytes that its rows and requests use.
 func (m *Memory) RowBytes() (rows, requests int) {
 	return m.bytes, m.requests.bytes() + m.requests.replies.bytes()
 }
@@ -121,7 +121,7 @@ func CheckTypes(types *protoregistry.Types) (tables, events error) {
 	return checkTables(types, nil), events
 }
 
-// NewQueryView is how a query looks at the rows of an entity.
+// NewQueryView returns functions that read r through a query's cache.
 func NewQueryView(r Reader) (get func(key []byte) (val []byte), scan func(lower, upper []byte) (keys, vals [][]byte)) {
 	d := &queryCache{Reader: r}
 	get = func(key []byte) []byte {

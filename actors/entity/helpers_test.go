@@ -45,9 +45,9 @@ type fixture struct {
 	revision uint64
 	env      entity.Env
 	policy   policy.Policy
-	views    int // opened and not given back
+	views    int // views that are still open
 
-	signed  bool // requests are answered in numbers: see newSigned
+	signed  bool // replies are stored inline; see newSigned
 	held    bool // outcomes stay in queue until settle
 	queue   []commit
 	pending []*entity.Tell
@@ -86,7 +86,7 @@ func caller(user string) entity.Caller {
 	return entity.UserCaller(1, user, "phone")
 }
 
-// memory is the live entity, or a new one on the store.
+// memory returns an entity's Memory, and creates it if needed.
 func (w *fixture) memory(ref entity.Ref) *entity.Memory {
 	m := w.live[ref]
 	if m == nil {
@@ -101,13 +101,13 @@ func (w *fixture) open() (entity.Reader, func()) {
 	return w.store.Rows(), func() { w.views-- }
 }
 
-// restart forgets what only memory knows.
+// restart discards all in-memory state.
 func (w *fixture) restart() {
 	w.settle()
 	w.live = map[entity.Ref]*entity.Memory{}
 }
 
-// call addresses a request.
+// call builds the Call for a request.
 func (w *fixture) call(by entity.Caller, req entity.Message) *entity.Call {
 	w.Helper()
 	method := "Counters." + strings.TrimSuffix(string(req.ProtoReflect().Descriptor().Name()), "Request")
@@ -138,7 +138,7 @@ func (w *fixture) take(m *entity.Memory, out entity.Outcome) entity.Outcome {
 	return out
 }
 
-// settle commits what is queued, one by one.
+// settle commits the queued outcomes one at a time.
 func (w *fixture) settle() {
 	w.Helper()
 	for _, c := range w.queue {
@@ -160,13 +160,13 @@ func (w *fixture) settle() {
 	w.queue = nil
 }
 
-// do runs a program of ann's on counter 1.
+// do runs acts on counter 1 as ann.
 func (w *fixture) do(acts ...*Act) entity.Outcome {
 	w.Helper()
 	return w.step(w.call(ann, &DoRequest{CounterId: 1, Acts: acts}))
 }
 
-// must is do, and refuses to be refused. It returns the numbers of the reply.
+// must is like do, but fails the test on an error. It returns the numbers in the reply.
 func (w *fixture) must(acts ...*Act) []uint64 {
 	w.Helper()
 	out := w.do(acts...)
@@ -176,7 +176,7 @@ func (w *fixture) must(acts ...*Act) []uint64 {
 	return out.Reply.(*DoResponse).Numbers
 }
 
-// ask runs a query of ann's on the durable view of counter 1.
+// ask runs a query as ann on the durable view of counter 1.
 func (w *fixture) ask(req *LookRequest) *LookResponse {
 	w.Helper()
 	req.CounterId = 1
@@ -215,7 +215,7 @@ func (w *fixture) system(table uint32) (n int) {
 	return n
 }
 
-// dump is everything in the store.
+// dump formats all rows in the store.
 func (w *fixture) dump() string {
 	var b strings.Builder
 	err := w.store.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
@@ -228,7 +228,7 @@ func (w *fixture) dump() string {
 	return b.String()
 }
 
-// spell is all of an outcome, bytes included.
+// spell formats an outcome for comparison, including its encoded bytes.
 func spell(out entity.Outcome) string {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "err %v repeat %v heard %v panic %v bound %q\n", out.Err, out.Repeat, out.Duplicate, out.Panic != "", out.ExceededLimit)
@@ -236,7 +236,7 @@ func spell(out entity.Outcome) string {
 		fmt.Fprintf(&b, "reply %x\n", encode(out.Reply))
 	}
 	for _, row := range out.Writes {
-		if row.HasRevision { // What the committer fills in is not the Step's.
+		if row.HasRevision { // Ignore the revision, which the committer sets after the Step.
 			row.Val = bytes.Clone(row.Val)
 			kv.PutRevision(row.Val, 0)
 		}
@@ -273,7 +273,7 @@ func wantNumbers(t *testing.T, what string, got []uint64, want ...uint64) {
 	}
 }
 
-// seqs are those of a page, a hole as its negative beginning.
+// seqs returns the seqs of a page's events. A hole appears as its negated first seq, followed by its last seq.
 func seqs(page entity.Page) (all []int) {
 	for _, e := range page.Events {
 		if hole, ok := e.Body.(*pb.Hole); ok {

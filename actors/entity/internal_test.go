@@ -8,7 +8,8 @@ import (
 
 func TestInterpolationSearch_MatchesBinarySearch(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	for _, words := range []uint32{1, 5, 1 << 10, 1<<32 - 1} { // Few words: many are equal, and all are at the beginning.
+	// Small ranges produce duplicates and a skewed distribution.
+	for _, words := range []uint32{1, 5, 1 << 10, 1<<32 - 1} {
 		for n := range 200 {
 			packed := make([]uint64, n)
 			for i := range packed {

@@ -10,7 +10,7 @@ import (
 	"kith/actors/pb"
 )
 
-// Shards are for ever: a store's rows lie by them.
+// Shard numbers must never change, because they are part of the stored keys.
 func TestKey_ShardsAndNumbersAreGolden(t *testing.T) {
 	for _, c := range []struct {
 		ref   entity.Ref
@@ -87,7 +87,7 @@ func TestKey_MessageKeyIsShort(t *testing.T) {
 	}
 }
 
-// A part is of a kind and a value; keys of the same kinds sort as their values.
+// Keys whose parts have the same types must sort in the order of the parts' values.
 func FuzzKeysSortAsTheirParts(f *testing.F) {
 	f.Add(uint64(1), uint64(256), uint32(1), uint32(2), "a", "aa", uint32(1), uint32(200))
 	f.Add(uint64(0), uint64(0), uint32(0), uint32(0), "", "\x01", uint32(0x7f), uint32(0x80))
@@ -114,7 +114,7 @@ func FuzzKeysSortAsTheirParts(f *testing.F) {
 		if got, want := bytes.Compare(entity.RowKey(ref, ta, nil), entity.RowKey(ref, tb, nil)), cmp.Compare(ta, tb); got != want {
 			t.Errorf("table %#x sorts %d to %#x, want %d", ta, got, tb, want)
 		}
-		// The rows of a table lie together: none of another table's between them.
+		// A table's key range must not contain rows of another table.
 		lower, upper := entity.Range(ref, ta)
 		row := entity.RowKey(ref, tb, a)
 		if in := bytes.Compare(row, lower) >= 0 && bytes.Compare(row, upper) < 0; in != (ta == tb) {

@@ -14,14 +14,14 @@ import (
 	"kith/storage/kv"
 )
 
-// The format of an event row is for ever: this is what old stores hold.
+// The format of an event row must never change, because existing stores use it.
 func TestEventRow_FormatIsGolden(t *testing.T) {
 	text, err := os.ReadFile("testdata/event_row.hex")
 	if err != nil {
 		t.Fatal(err)
 	}
-	// format 2, revision 0x0807060504030201, HISTORY with an answer, number 0x7000, ordinal 3,
-	// 300 above prev, at, by 5, key 0, a Said as the body, and the answer.
+	// The fields are: format 2, revision 0x0807060504030201, HISTORY with an inline reply, number 0x7000, ordinal 3,
+	// 300 above prev, at, by 5, key 0, a Said as the body, and the inline reply.
 	want, err := hex.DecodeString(strings.Join(strings.Fields(string(text)), ""))
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func FuzzParseEvent(f *testing.F) {
 			return
 		}
 		again := entity.AppendEvent(seq, h, body)
-		copy(again[1:9], row[1:9]) // The revision is not the header's.
+		copy(again[1:9], row[1:9]) // Header does not include the revision.
 		if !bytes.Equal(again, row) {
 			t.Errorf("%x is read as %+v %x, which is written %x", row, h, body, again)
 		}
@@ -105,7 +105,7 @@ func TestEventRow_RejectsDamagedRow(t *testing.T) {
 	}
 }
 
-// damage overwrites the stored row of an event, unseen by its entity.
+// damage overwrites an event's row directly in the store, bypassing the entity.
 func (w *fixture) damage(seq uint64, change func(row []byte) []byte) {
 	w.Helper()
 	key := entity.LogKey(one, seq)
@@ -165,7 +165,7 @@ func TestEventRow_UnreadableBodyIsIsolated(t *testing.T) {
 	}
 }
 
-// rewind makes a log end at a seq again.
+// rewind deletes all events after seq, and restarts the fixture.
 func (w *fixture) rewind(seq uint64) {
 	w.Helper()
 	_, end := entity.Range(one, logTable)

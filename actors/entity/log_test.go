@@ -12,7 +12,8 @@ import (
 	"kith/actors/pb"
 )
 
-// allow grants ann the part of the log between pairs of seqs; 0: open.
+// allow lets ann read ranges of the log. Each pair in spans is a first and a last seq. A last seq of 0 means that the
+// range has no end.
 func (w *fixture) allow(hidden []uint64, spans ...uint64) {
 	w.Helper()
 	g := &Grant{UserId: "ann", Hidden: hidden}
@@ -33,7 +34,7 @@ func TestReplay_ReplacesHiddenRangeWithHole(t *testing.T) {
 		spans  []uint64
 		after  uint64
 		limit  int
-		want   []int // seqs, a hole as the negative of its beginning and its end
+		want   []int // in the format that seqs returns
 		end    uint64
 		more   bool
 	}{
@@ -90,7 +91,7 @@ func TestReadScope_ExcludesHiddenEvents(t *testing.T) {
 	}
 }
 
-// What a viewer gets page by page is what their reach allows, and each seq once.
+// Paging through a log returns each event that the viewer may read exactly once, and no other event.
 func TestReplay_PagesCoverWholeScope(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	w := newFixture(t)
@@ -140,7 +141,7 @@ func TestReplay_PagesCoverWholeScope(t *testing.T) {
 	}
 }
 
-// Who was away for long steps over what they may not see; they do not read it.
+// Replay skips a range that the viewer may not see without reading its rows.
 func TestReplay_LongHoleIsFree(t *testing.T) {
 	w := newFixture(t)
 	entity.StepReads.Set(&w.policy, 40)
@@ -151,7 +152,7 @@ func TestReplay_LongHoleIsFree(t *testing.T) {
 	if got := seqs(w.replay(ann, 1, 9)); !slices.Equal(got, []int{2, -3, 98, 99, 100}) {
 		t.Errorf("seqs = %d", got)
 	}
-	// And what is more than a request may read comes in pages.
+	// A readable range that exceeds the read limit is split into pages.
 	w.allow(nil, 1, 0)
 	for through, more := uint64(0), true; more; {
 		page := w.replay(ann, through, 1000)
@@ -198,7 +199,7 @@ func TestLog_HistorySkipsRunsOfChanges(t *testing.T) {
 		wantNumbers(t, fmt.Sprint("after ", seq), w.ask(&LookRequest{After: seq, Limit: 99}).Seqs, messages[i+1:]...)
 		wantNumbers(t, "two", w.ask(&LookRequest{Before: seq + 1, Limit: 2}).Seqs, down[len(down)-1-i:min(len(down)-i+1, len(down))]...)
 	}
-	// A run costs what History reads before it jumps, however long it is.
+	// History reads a fixed number of rows before it skips a run of events, however long the run is.
 	entity.StepReads.Set(&w.policy, 12*18+5)
 	wantNumbers(t, "within a bound", w.ask(&LookRequest{Before: 10_000, Limit: 99}).Seqs, down...)
 }
@@ -230,8 +231,8 @@ func TestRewrite_KeepsHeaderAndRemovesOldBody(t *testing.T) {
 	}
 }
 
-// The revision of an event that is not durable is the committer's to write: its
-// entity may rewrite the event meanwhile, and reads nothing there.
+// An entity can rewrite an event that is not durable yet. It must not read the event's revision, which the committer
+// has yet to set.
 func TestRewrite_WorksOnPendingEvent(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("a"))
@@ -250,8 +251,8 @@ func TestRewrite_WorksOnPendingEvent(t *testing.T) {
 	if e := w.event(1); text(e) != "a3" || e.Revision != revision {
 		t.Errorf("event 1: %q of revision %d, want a3 of %d", text(e), e.Revision, revision)
 	}
-	// The log is rewritten in later commits, and stays that of the first: whoever has
-	// seen event 2 as of that commit has not missed it as of the third.
+	// A rewritten event keeps the revision of its first commit. Otherwise a client that already has event 2 would
+	// appear to have missed it.
 	if e, c := w.event(2), w.event(3); text(e) != "b4" || e.Revision != c.Revision-2 {
 		t.Errorf("event 2: %q of revision %d, want b4 of %d", text(e), e.Revision, c.Revision-2)
 	}
@@ -332,8 +333,7 @@ func TestPosition_IsPerViewerWithEpochOfLog(t *testing.T) {
 	wantCode(t, w.reg.Position(w.store.Rows(), entity.Ref{Tenant: 1, Kind: 99, ID: 1}, ann, &w.policy, 7).Err, entity.NotFound)
 }
 
-// Who has left has missed nothing that was said after their time, also when it is
-// gone.
+// Deleting events that were sent after a member left must not make that member appear to have missed events.
 func TestPosition_CapsFloorForFormerMember(t *testing.T) {
 	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "ann", Readable: []*Span{{From: 1, Through: 2}}}))

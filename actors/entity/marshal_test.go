@@ -50,7 +50,8 @@ func TestEvent_MarshalRoundTrips(t *testing.T) {
 				t.Errorf("%+v %v became %+v %v", event, event.Body, *got, body)
 			}
 		}
-	} // What a newer server says keeps its place.
+	}
+	// An event of an unknown type, from a newer server, keeps its seq.
 	strange := &entity.Event{Ref: one, Seq: 3, Type: &entity.EventType{Number: 0x7ABC}, Body: &Said{Text: "x"}}
 	b, err := strange.Marshal()
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// A map is the model of a table: whatever part of it is stored, pending, cached
-// or written by this very Step, a command reads what the map says.
+// A command must read the same values from a table as from a map that models it, whether the rows are stored, pending,
+// cached or written by the current Step.
 func TestMemory_ReadsPendingWrites(t *testing.T) {
 	for seed := range uint64(40) {
 		r := rand.New(rand.NewPCG(seed, 3))
@@ -88,7 +88,7 @@ func formatCounts(model map[string]int64, prefix string) string {
 	return strings.Join(all, " ")
 }
 
-// Pages of a table: from a key on, and only as far as somebody looks.
+// ScanAfter starts after the given key, and stops when the caller leaves the loop.
 func TestTable_ScanAfterKeyStopsEarly(t *testing.T) {
 	table := entity.TableBy[CountKey]()
 	var got []string
@@ -163,7 +163,7 @@ func TestMemory_DurableRowsAreNotPending(t *testing.T) {
 		}
 	}
 	check(0, 3, 3, true)
-	check(1, 2, 3, true) // Event 1 was rewritten by the last.
+	check(1, 2, 3, true) // The last Step rewrote event 1.
 	check(2, 1, 2, true)
 	check(1, 1, 2, true)
 	check(3, 0, 0, false)
@@ -182,7 +182,7 @@ func TestMemory_DropCacheKeepsPendingRows(t *testing.T) {
 	wantNumbers(t, "old, new, seq", w.must(Get("old"), Get("new"), Say("z")), 1, 2, 3)
 }
 
-// Reading alone fills no memory, not even by asking for what is not there.
+// Reads must not grow the cache beyond its limit, even if they look up missing rows.
 func TestMemory_CacheIsBounded(t *testing.T) {
 	w := newFixture(t)
 	w.must(Set("a", 1), Say("x"))
@@ -229,7 +229,7 @@ func TestDerived_RecomputedWhenTableChanges(t *testing.T) {
 		name   string
 		acts   []*Act
 		seen   []int
-		before int // how often it may be made
+		before int // how often the derived value may be computed
 	}{
 		{"first", []*Act{Say("x")}, []int{0}, 1},
 		{"known", []*Act{Say("x"), Say("x")}, []int{0, 0}, 0},
@@ -248,21 +248,22 @@ func TestDerived_RecomputedWhenTableChanges(t *testing.T) {
 			t.Errorf("%s: %d, made %d times; want %d, made %d times", c.name, seen, made, c.seen, c.before)
 		}
 	}
-	// Who is added hears the event of the same Step, who is taken out does not.
+	// A user who is added in a Step receives that Step's event. A user who is removed does not.
 	out := w.do(Allow(&Grant{UserId: "ann"}), Say("x"))
 	if got := len(out.Events[0].Audience.Users); got != 2 {
 		t.Errorf("%d hear it, want ann and bob", got)
 	}
 }
 
-// However often a Step asks for it, it costs what it took to make it, and that once.
+// A Step is charged once for the reads that compute a derived value, however often it uses the value and even if the
+// value is cached.
 func TestDerived_ChargedOncePerStep(t *testing.T) {
 	w := newFixture(t)
 	for i := range 50 {
 		w.must(Allow(&Grant{UserId: fmt.Sprint("user", i), Readable: []*Span{{From: 1}}}))
 	}
 	var says []*Act
-	for range 20 { // Each asks who hears it.
+	for range 20 { // Each event needs the audience, which is a derived value.
 		says = append(says, Say("x"))
 	}
 	entity.StepReads.Set(&w.policy, 200)
@@ -308,7 +309,7 @@ func TestMemory_OpensViewLazily(t *testing.T) {
 	}
 }
 
-// Rows written by a Store of strings and one that a Step never wrote.
+// The scanned log has both durable and pending events.
 func TestMemory_OverlayScansAgreeInBothDirections(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 5))
 	for range 200 {

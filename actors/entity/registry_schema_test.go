@@ -26,7 +26,7 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*pb.Table)
-		want   string // Of the only fault; empty: there is none.
+		want   string // the only expected error; empty if there is none
 	}{
 		{"that is whole", func(b *pb.Table) { b.Key = parts{seq, member} }, ""},
 		{"with a part of no kind", func(b *pb.Table) { b.Key = parts{0} }, "has the part PART_UNSPECIFIED in its key; write SEQ,"},
@@ -156,7 +156,7 @@ func TestSchema_RejectsIncompleteTableOrEvent(t *testing.T) {
 	}
 }
 
-// Kith never takes a number that a feature of somebody else may have, nor they one of Kith's.
+// Built-in and custom features use separate number ranges, so their numbers cannot collide.
 func TestSchema_CustomFeaturesUseOwnNumberRange(t *testing.T) {
 	for _, c := range []struct {
 		pkg    string
@@ -183,7 +183,7 @@ func TestSchema_CustomFeaturesUseOwnNumberRange(t *testing.T) {
 	}
 }
 
-// The bytes of a map differ from one time to the next.
+// Map fields are rejected because their encoding is not deterministic.
 func TestSchema_RejectsMapFields(t *testing.T) {
 	text := descriptorpb.FieldDescriptorProto_TYPE_STRING.Enum()
 	optional := descriptorpb.FieldDescriptorProto_LABEL_OPTIONAL.Enum()
@@ -247,7 +247,7 @@ func TestSchema_TableNeedsOption(t *testing.T) {
 	entity.OneRow[Said]()
 }
 
-// Numbers are taken in blocks; the sentence about a clash says which are free.
+// Numbers are allocated in blocks. The error for a duplicate number lists free numbers.
 func TestSchema_NumberClashSuggestsFreeRange(t *testing.T) {
 	_, got := checked(t, func(f *descriptorpb.FileDescriptorProto) {
 		for name, number := range map[string]uint32{"Old": 0x30, "New": 0x30, "Beside": 0x31, "Above": 0x4F} {

@@ -112,7 +112,6 @@ func TestRegistry_ListsMethods(t *testing.T) {
 	}
 }
 
-// The methods of tests are none of the server's.
 func TestRegistry_ServerHasNoTestMethods(t *testing.T) {
 	_, err := entity.New(Feature())
 	if err == nil || !strings.Contains(err.Error(), "counters: no rpc takes DoRequest") {
@@ -264,7 +263,7 @@ func checkedIn(t *testing.T, pkg string, declare func(*descriptorpb.FileDescript
 	return say(tableErr), say(eventErr)
 }
 
-// The name of a channel says whose log it is, so no two kinds have the same beginning.
+// A channel's prefix identifies the kind of entity, so each kind needs its own prefix.
 func TestRegistry_KindsHaveDistinctChannels(t *testing.T) {
 	for _, c := range []struct{ first, second, want string }{
 		{"a:", "b:", ""}, {"a:", "a:", "be unique (other kind: 70)"}, {"a:", "b", `channel prefix "b"`}, {"a:", "b:c:", `channel prefix "b:c:"`}, {"", "", ""},

@@ -12,7 +12,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// anything is a random act that no program may not do.
+// anything returns a random act that is valid in any request.
 func anything(r *rand.Rand, head uint64) *Act {
 	key := string(rune('a' + r.IntN(6)))
 	switch r.IntN(14) {
@@ -50,8 +50,7 @@ func anything(r *rand.Rand, head uint64) *Act {
 	}
 }
 
-// Rule 1: the same rows and the same call give the same outcome, whatever the
-// memory of the entity holds and whatever is pending.
+// The same rows and the same call must produce the same outcome, regardless of which rows are cached or pending.
 func TestStep_IsDeterministic(t *testing.T) {
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -61,7 +60,7 @@ func TestStep_IsDeterministic(t *testing.T) {
 		for step := range 40 {
 			req := &DoRequest{CounterId: 1}
 			for range 1 + r.IntN(5) {
-				// Only what both have said for sure can be rewritten: the first event is a Said.
+				// Rewrite only event 1, which is known to be a Said in both fixtures.
 				req.Acts = append(req.Acts, anything(r, 1))
 			}
 			if r.IntN(3) == 0 {
@@ -87,8 +86,7 @@ func TestStep_IsDeterministic(t *testing.T) {
 	}
 }
 
-// rowsOf is the store without the log, whose revisions depend on when it was
-// committed.
+// rowsOf formats the store without the log, whose revisions depend on the timing of commits.
 func rowsOf(w *fixture) string {
 	var kept []string
 	lower, _ := entity.Range(one, logTable)
@@ -119,7 +117,7 @@ func TestStep_RefusalChangesNothing(t *testing.T) {
 			t.Errorf("%s left something in the store or pending", name)
 		}
 	}
-	// Neither does memory know anything of it: warm and cold agree.
+	// The Step must leave no trace in the cache either, so warm and cold reads agree.
 	look := []*Act{Get("a"), Get("b"), Get("c"), Sum(), Quote(1), Say("second")}
 	wantNumbers(t, "a, b, c, sum, seq", w.must(look...), 1, 2, 0, 3, 2)
 }
@@ -135,7 +133,7 @@ func TestStep_RefusalIsNotStored(t *testing.T) {
 	}
 }
 
-// hook is a feature of one part.
+// hook returns a feature that has only the given part.
 func hook(p entity.Part) entity.Feature { return entity.Feature{Name: "hook", Parts: []entity.Part{p}} }
 
 func TestHooks_BeforeRunInOrderAndMayRefuse(t *testing.T) {
@@ -190,7 +188,7 @@ func TestHooks_AfterMayRefuseWholeTransaction(t *testing.T) {
 	}
 }
 
-// A function that returns *Error makes an error that is not nil of its nil.
+// A nil *Error becomes a non-nil value when it is converted to error. It must still count as success.
 func TestStep_TypedNilErrorIsSuccess(t *testing.T) {
 	var none *entity.Error
 	w := newFixture(t,
@@ -242,7 +240,7 @@ func TestSignal_IsNotStored(t *testing.T) {
 	wantNumbers(t, "audience", out.Signals[0].Audience.Users, bob.Number)
 }
 
-// Time is what the node says, whatever a clock that was ahead has recorded before.
+// A Step uses the node's current time, even if the log has later timestamps from a clock that was ahead.
 func TestStep_LogDoesNotConstrainTime(t *testing.T) {
 	w := newFixture(t)
 	right := w.env.Now
@@ -259,7 +257,7 @@ func TestStep_LogDoesNotConstrainTime(t *testing.T) {
 	}
 }
 
-// Rule 12: one entity's bug stays there, and drops what its memory had decoded.
+// A panic affects only its own entity, which discards its cache of decoded rows.
 func TestStep_PanicRefusesCallAndDropsCache(t *testing.T) {
 	w := newFixture(t)
 	w.must(Set("a", 5), Say("x"))

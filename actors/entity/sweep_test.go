@@ -32,7 +32,7 @@ func TestSweep_DeletesExpiredChangesAndRequestIDs(t *testing.T) {
 	}
 }
 
-// A log whose last messages were dropped has nothing to be swept below its head.
+// Once a log has no events left before its head, no further sweep is scheduled.
 func TestSweep_StopsWhenNothingIsLeft(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"))
@@ -45,8 +45,7 @@ func TestSweep_StopsWhenNothingIsLeft(t *testing.T) {
 	wantNumbers(t, "the log", w.must(Log()), 3, 5)
 }
 
-// Whose request ids come after a change that will be swept later still has them
-// dropped in time.
+// Request IDs must expire on time even if an earlier change event has scheduled a sweep for much later.
 func TestSweep_DropsRequestIDsOnTimeAfterChange(t *testing.T) {
 	w := newFixture(t)
 	w.must(Note(1), Say("x"))
@@ -62,11 +61,11 @@ func TestSweep_DropsRequestIDsOnTimeAfterChange(t *testing.T) {
 	}
 }
 
-// A sweep that has too much to look at for one Step goes on at once.
+// A sweep that does not fit into one Step continues immediately in another Step.
 func TestSweep_SplitsLongLogIntoBoundedSteps(t *testing.T) {
 	w := newFixture(t)
 	entity.StepReads.Set(&w.policy, 2000)
-	entity.StepWrites.Set(&w.policy, 1000) // The least that a policy may say.
+	entity.StepWrites.Set(&w.policy, 1000) // The lowest value that a policy allows.
 	for range 60 {
 		var acts []*Act
 		for range 50 {
@@ -78,13 +77,12 @@ func TestSweep_SplitsLongLogIntoBoundedSteps(t *testing.T) {
 	if n := w.sweepFor(3 * time.Hour); n < 6 || n > 8 {
 		t.Errorf("it was swept in %d Steps, want one for each thousand of 6,000 events", n)
 	}
-	if n := w.rows(one, logTable); n != 3001 { // And the last change: nothing came after it.
+	if n := w.rows(one, logTable); n != 3001 { // The last change stays, because no event follows it.
 		t.Errorf("%d events are left, want the messages and the last change", n)
 	}
 }
 
-// TestSweep_IsSpreadOverTime looks at when a thousand of them do that did the
-// same at the same time.
+// A thousand entities that were written at the same time must not all sweep at the same time.
 func TestSweep_IsSpreadOverTime(t *testing.T) {
 	w := newFixture(t)
 	for i := range uint64(1000) {
@@ -145,7 +143,7 @@ func TestSweep_DeletesChangeOnceItIsNotLast(t *testing.T) {
 	}
 }
 
-// A Step that reads as much as it may does so whatever its memory knows.
+// Whether a Step exceeds its read limit must not depend on the cache.
 func TestSweep_CostIsIndependentOfCache(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), Note(1))
@@ -165,8 +163,7 @@ func TestSweep_CostIsIndependentOfCache(t *testing.T) {
 	}
 }
 
-// sweepFor lets time pass, hour by hour, and the kernel's timers fire. It returns
-// how many did.
+// sweepFor advances the clock by d, an hour at a time, and fires the timers that are due. It returns how many fired.
 func (w *fixture) sweepFor(d time.Duration) (fired int) {
 	w.Helper()
 	for end := w.env.Now.Add(d); w.env.Now.Before(end); {
@@ -190,7 +187,7 @@ func (w *fixture) sweepFor(d time.Duration) (fired int) {
 	return fired
 }
 
-// dueAgain adds a timer that has fired to those that are due, if it is.
+// dueAgain appends a timer that has just fired to rest if the timer is already due again.
 func (w *fixture) dueAgain(fired entity.DueTimer, rest []entity.DueTimer) []entity.DueTimer {
 	w.Helper()
 	_, err := entity.DueTimers(w.store.Rows(), fired.Ref.Shard(), w.env.Now, func(d entity.DueTimer) bool {

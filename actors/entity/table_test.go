@@ -55,7 +55,7 @@ func TestTable_AllowsWritesDuringScan(t *testing.T) {
 	})))
 	w.must(Set("a", 1), Set("d", 4), Say("x"))
 	w.held = true
-	w.must(Set("b", 2)) // One row of each sort: durable, pending, this Step's.
+	w.must(Set("b", 2)) // The scan covers durable rows, this pending row, and a row from its own Step.
 	w.must()
 	if got := strings.Join(seen, " "); got != "a b c d" {
 		t.Errorf("the scan yielded %q, want a b c d", got)
@@ -118,9 +118,8 @@ func TestTable_RevisionVisibleOnlyToQueries(t *testing.T) {
 	wantNumbers(t, "the revision after another write", w.ask(&LookRequest{Acts: []*Act{Recall("a")}}).Numbers, w.revision)
 }
 
-// TestRangeDelete_MatchesMapModel runs random programs of writes and range
-// deletes, some of them not durable when the next one runs, and compares what
-// they see with a map.
+// TestRangeDelete_MatchesMapModel runs Steps with random writes and range deletes, and compares their reads with a map.
+// Some Steps run before earlier ones are durable.
 func TestRangeDelete_MatchesMapModel(t *testing.T) {
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 1))

@@ -16,7 +16,7 @@ func (w *fixture) receive(t *entity.Tell) entity.Outcome {
 	return w.take(m, m.Receive(w.reg, t, w.env))
 }
 
-// done takes a tell out of the outbox, and has the receiver forget it.
+// done deletes a tell from the sender's outbox and from the receiver's inbox.
 func (w *fixture) done(t *entity.Tell) {
 	w.Helper()
 	if err := w.store.Commit(t.Done()); err != nil {
@@ -26,7 +26,7 @@ func (w *fixture) done(t *entity.Tell) {
 	w.take(m, m.DeleteInboxRow(w.reg, t, w.env))
 }
 
-// outbox reads the tells that lie in the store, in the order of delivery.
+// outbox returns the stored tells in delivery order.
 func (w *fixture) outbox(dead bool) (all []*entity.Tell) {
 	w.Helper()
 	read := w.reg.Outbox
@@ -64,7 +64,7 @@ func TestTell_NumberedAcrossReceiversAndReloads(t *testing.T) {
 		}
 	}
 	wantNumbers(t, "numbers", numbers, 1, 2, 3, 4)
-	// The outbox has them in the order of each pair.
+	// The outbox keeps the order of tells for each sender and receiver.
 	numbers = nil
 	for _, tell := range w.outbox(false) {
 		if tell.Call.To == two {
@@ -148,8 +148,8 @@ func TestTell_OverloadOrPanicIsNotReceived(t *testing.T) {
 	}
 }
 
-// The memory of a tell goes when the sender's row is gone, but not that of a
-// later one, and what is gone before a parked tell goes with it.
+// Cleaning up the inbox for one tell must keep the record of later tells. Cleaning up for a dead letter also removes
+// the record of earlier tells.
 func TestTell_InboxCleanupKeepsLaterTells(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("a")), To(2, Panic("a bug")))
@@ -220,8 +220,7 @@ func TestTell_UndecodableRequestHasNoMethod(t *testing.T) {
 	}
 }
 
-// A dead letter comes back after later tells of its sender, and is still heard,
-// once.
+// A replayed dead letter runs exactly once, even though later tells from its sender have already run.
 func TestTell_ReplayIsReceivedAfterLaterTells(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("b")))

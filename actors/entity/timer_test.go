@@ -9,12 +9,12 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// due is what the store says is due now, in the order of its times.
+// due returns the stored timers that are due now, ordered by time.
 func (w *fixture) due() (all []entity.DueTimer) {
 	w.Helper()
 	for shard := range uint16(entity.Shards) {
 		_, err := entity.DueTimers(w.store.Rows(), shard, w.env.Now, func(d entity.DueTimer) bool {
-			if d.Method() != "" { // The kernel's own is another test's.
+			if d.Method() != "" { // Skip the kernel's sweep timer, which has its own tests.
 				all = append(all, d)
 			}
 			return true
@@ -27,14 +27,13 @@ func (w *fixture) due() (all []entity.DueTimer) {
 	return all
 }
 
-// fire fires a timer.
 func (w *fixture) fire(d entity.DueTimer) entity.Outcome {
 	w.Helper()
 	m := w.memory(d.Ref)
 	return w.take(m, m.Fire(w.reg, &d, w.env))
 }
 
-// in is a time from now, in unix milliseconds.
+// in returns the current time plus d, in Unix milliseconds.
 func (w *fixture) in(d time.Duration) int64 { return w.env.Now.Add(d).UnixMilli() }
 
 func TestTimer_FiresOnce(t *testing.T) {
@@ -52,7 +51,7 @@ func TestTimer_FiresOnce(t *testing.T) {
 	if out := w.fire(due[0]); out.Err != nil || out.Duplicate {
 		t.Fatalf("it did not fire: %s", spell(out))
 	}
-	if out := w.fire(due[0]); !out.Duplicate { // Late, or twice.
+	if out := w.fire(due[0]); !out.Duplicate { // A late or duplicate firing.
 		t.Errorf("it fired again: %s", spell(out))
 	}
 	wantNumbers(t, "fired", w.must(Get("fired")), 1)
@@ -108,7 +107,7 @@ func TestTimer_EndsOnRefusalButNotOnPanicOrOverload(t *testing.T) {
 
 	m := w.memory(one)
 	w.take(m, m.DeadLetterTimer(w.reg, &left[1], "it panicked", w.env))
-	w.take(m, m.DeadLetterTimer(w.reg, &left[1], "it panicked", w.env)) // Late, or twice.
+	w.take(m, m.DeadLetterTimer(w.reg, &left[1], "it panicked", w.env)) // A late or duplicate attempt.
 	if got := w.due(); len(got) != 1 {
 		t.Errorf("due = %v after one was parked, want the other", got)
 	}

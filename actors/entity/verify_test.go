@@ -16,7 +16,7 @@ import (
 	"kith/storage/kv"
 )
 
-// recount is a check of the counts: none may be negative.
+// recount is a verification hook that reports negative counts.
 func recount(v *entity.View, report func(sentence string)) {
 	counts := entity.TableBy[CountKey]()
 	for key, row := range counts.Scan(v, nil) {
@@ -26,9 +26,8 @@ func recount(v *entity.View, report func(sentence string)) {
 	}
 }
 
-// inspected is a world whose store a node has served: it has a revision and the
-// tenant 1, three messages and a change at counter 1, a pending tell to counter 2,
-// one that was heard, and a timer that sweeps.
+// inspected returns a fixture with a valid store to verify. The store has a revision, tenant 1, three messages and a
+// change in counter 1, one pending and one delivered tell to counter 2, and a sweep timer.
 func inspected(t *testing.T) *fixture {
 	w := newFixture(t, entity.Feature{Name: "recount", Parts: []entity.Part{entity.Verify(pb.Kind_CONVERSATION, recount)}})
 	w.must(Say("a"), Set("k", 1))
@@ -45,7 +44,7 @@ func inspected(t *testing.T) *fixture {
 	return w
 }
 
-// commit writes rows behind everybody's back.
+// commit writes rows directly to the store, bypassing the entities.
 func (w *fixture) commit(rows ...entity.Write) {
 	w.Helper()
 	if err := w.store.Commit(rows); err != nil {
@@ -53,7 +52,7 @@ func (w *fixture) commit(rows ...entity.Write) {
 	}
 }
 
-// verify returns what is wrong, a line each.
+// verify returns the problems in the store, one per line.
 func (w *fixture) verify() (string, entity.VerifyStats) {
 	w.Helper()
 	var found []string
@@ -87,7 +86,6 @@ func (w *fixture) first(table uint32) (row entity.Write) {
 	return row
 }
 
-// row reads a row.
 func (w *fixture) row(key []byte) entity.Write {
 	w.Helper()
 	val, ok, err := w.store.Rows().Get(key)
@@ -97,7 +95,7 @@ func (w *fixture) row(key []byte) entity.Write {
 	return entity.Write{Key: key, Val: val}
 }
 
-// withHeader is an event with another header.
+// withHeader returns a write that changes an event's header.
 func (w *fixture) withHeader(seq uint64, change func(*entity.Header)) entity.Write {
 	w.Helper()
 	old := w.row(entity.LogKey(one, seq))
@@ -111,7 +109,7 @@ func (w *fixture) withHeader(seq uint64, change func(*entity.Header)) entity.Wri
 	return entity.Write{Key: old.Key, Val: val}
 }
 
-// withRevision is an event with another revision.
+// withRevision returns a write that changes an event's revision.
 func (w *fixture) withRevision(seq, revision uint64) entity.Write {
 	w.Helper()
 	row := w.row(entity.LogKey(one, seq))
@@ -119,7 +117,7 @@ func (w *fixture) withRevision(seq, revision uint64) entity.Write {
 	return row
 }
 
-// inShard is a row in another shard.
+// inShard returns the row with its key moved to another shard.
 func inShard(row entity.Write, shard uint16) entity.Write {
 	row.Key = bytes.Clone(row.Key)
 	binary.BigEndian.PutUint16(row.Key, shard)
@@ -287,7 +285,7 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 	}
 }
 
-// Of what lies below the floor of a log nothing has to be there; above it all has.
+// Events may be missing below a log's floor, but not above it.
 func TestVerify_AllowsGapsBelowFloor(t *testing.T) {
 	w := inspected(t)
 	floor := func(seq uint64) {
@@ -317,7 +315,6 @@ func TestVerify_ReportsProgress(t *testing.T) {
 	}
 }
 
-// A store that cannot be read to its end is not a good one.
 func TestVerify_FailsOnReadError(t *testing.T) {
 	w := inspected(t)
 	broken := errors.New("the disk is broken")
@@ -329,7 +326,7 @@ func TestVerify_FailsOnReadError(t *testing.T) {
 	}
 }
 
-// A failingReader reader fails after some reads.
+// A failingReader fails after a given number of reads.
 type failingReader struct {
 	Rows
 	left int

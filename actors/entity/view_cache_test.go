@@ -13,7 +13,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// A query sees what is there, wherever what it reads at once begins and ends.
+// A query must see every stored row, wherever the prefetched range begins and ends.
 func TestPrefetch_QuerySeesEveryRow(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 0))
 	tables := []uint32{0x01, 0x0C, 0x10, 0x11, 0x12, 0x40, 0x7F, 0x80, 0x88, 0x7F00}
@@ -107,7 +107,7 @@ func TestPrefetch_DamagedRowFailsOnlyItsReader(t *testing.T) {
 	}
 }
 
-// seekCounter counts how often a view has to find a key.
+// seekCounter counts the seeks of a view.
 type seekCounter struct {
 	entity.Reader
 	seeks int

@@ -13,7 +13,7 @@ import (
 	"kith/actors/policy"
 )
 
-// doOn runs a program of a device on a counter; what comes of it is appended to heard.
+// doOn submits acts to a counter from the given device. The result is appended to n.heard.
 func (n *node) doOn(device string, counter uint64, acts ...*Act) {
 	n.t.Helper()
 	c := n.call(&DoRequest{CounterId: counter, Acts: acts})
@@ -48,7 +48,7 @@ func TestAsk_RerunsStepWithAnswers(t *testing.T) {
 	}
 }
 
-// Whoever asks is waited for by their own device alone.
+// A call that waits for an ask delays only later calls from the same device to the same entity.
 func TestAsk_KeepsOrderOfDeviceCalls(t *testing.T) {
 	n := newNode(t)
 	n.doOn("phone", 1, Ask(2), Add("x"))
@@ -62,7 +62,7 @@ func TestAsk_KeepsOrderOfDeviceCalls(t *testing.T) {
 	slices.Sort(n.heard)
 	n.want("meanwhile", "flush", "laptop [1] []", "phone [1] []")
 	n.settle()
-	slices.Sort(n.heard) // They may be in one group or in several.
+	slices.Sort(n.heard) // The results may be released in one commit or in several.
 	n.heard = slices.DeleteFunc(n.heard, func(s string) bool { return s == "flush" })
 	n.want("in the end", "phone [0 2] []", "phone [0 4] []", "phone [3] []", "phone [5] []")
 }
@@ -81,7 +81,8 @@ func TestAsk_WorksInTellsAndTimers(t *testing.T) {
 	n.wantRows("when all is settled", 0, 0, 0)
 }
 
-// A copy of a tell must not run when the first one has been heard and forgotten.
+// A duplicate of a tell that waits for an ask must not run after the original has finished and its inbox row is
+// deleted.
 func TestAsk_DuplicateTellWaitsForFirst(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 5, Say("x"), To(1, Ask(2), Add("told")))
@@ -119,7 +120,7 @@ func TestAsk_TimeoutRefusesWithoutEffect(t *testing.T) {
 	n.want("when it is a refusal", "phone denied", "flush")
 }
 
-// The pool may have too much to do to answer in time, or may take nothing more.
+// If the query pool is full or does not answer an ask in time, a call fails as overloaded and a tell is retried.
 func TestAsk_UnresponsivePoolRefuses(t *testing.T) {
 	n := newNode(t)
 	n.doOn("phone", 1, Ask(2), Add("x"))
@@ -182,7 +183,7 @@ func TestAsk_RejectsSelf(t *testing.T) {
 	n.wantNumbers("x", n.numbers(1, Get("x")), 0)
 }
 
-// What an entity refuses to the caller it refuses to who asks for them.
+// An ask has the permissions of the original caller, and a refusal is returned to the asking handler.
 func TestAsk_RefusalIsAnAnswer(t *testing.T) {
 	n := newNode(t)
 	n.numbers(2, Set("a", 3))
@@ -199,7 +200,7 @@ func TestAsk_RefusalIsAnAnswer(t *testing.T) {
 	}
 }
 
-// Whoever asks pays for what is read for the answers.
+// Rows that are read to answer an ask count toward the cost of the call.
 func TestAsk_ChargesCaller(t *testing.T) {
 	n := newNode(t)
 	n.numbers(2, Write(100))
@@ -211,7 +212,7 @@ func TestAsk_ChargesCaller(t *testing.T) {
 	}
 }
 
-// A crash loses a call that waits for answers, and nothing else.
+// A crash drops a call that waits for an ask. The call has no effect, and can be retried.
 func TestAsk_CrashDropsSuspendedJobs(t *testing.T) {
 	n := newNode(t)
 	n.submitAs("lost", "r1", 1, Add("x"), Ask(2))
@@ -227,7 +228,7 @@ func TestAsk_CrashDropsSuspendedJobs(t *testing.T) {
 	n.wantNumbers("x", n.numbers(1, Get("x")), 1)
 }
 
-// On real goroutines, with answers that are late now and then.
+// This test runs asks on a real Host, with real goroutines.
 func TestAsk_Concurrent(t *testing.T) {
 	reg, err := Registry()
 	if err != nil {
@@ -257,7 +258,7 @@ func TestAsk_Concurrent(t *testing.T) {
 				t.Fatal(refused)
 			}
 			all.Add(1)
-			h.Submit(call, func(r entity.Result) { // In order, from one goroutine.
+			h.Submit(call, func(r entity.Result) { // Callbacks run in order, on one goroutine.
 				defer all.Done()
 				if r.Err != nil {
 					t.Errorf("refused: %v", r.Err)
@@ -275,7 +276,7 @@ func TestAsk_Concurrent(t *testing.T) {
 	}
 }
 
-// Each of these calls waits for the one before it, so they come faster than they go.
+// Each call waits for the previous call's ask, so calls arrive faster than they finish.
 func TestAsk_HeldCallsAreBoundedAndTimeOut(t *testing.T) {
 	n, _ := newFakeConsumer(t)
 	for range n.MaxMailbox {
@@ -298,7 +299,8 @@ func TestAsk_HeldCallsAreBoundedAndTimeOut(t *testing.T) {
 	}
 }
 
-// A tell asks in the name of its caller, and the tells of others wait behind it.
+// An ask must not wait behind its caller's queries. A tell asks on behalf of its caller, so the wait would also delay
+// other users' tells.
 func TestAsk_DoesNotQueueBehindCallersQueries(t *testing.T) {
 	n := newNode(t)
 	for range maxLaneLength {

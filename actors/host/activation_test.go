@@ -38,8 +38,7 @@ func TestPassivation_EvictsLeastRecentlyUsed(t *testing.T) {
 	}
 }
 
-// An entity that does not exist costs nothing: whoever guesses ids fills no
-// memory.
+// Nonexistent entities must not stay loaded, or an attacker could fill the memory by guessing IDs.
 func TestPassivation_UnloadsNonexistentEntities(t *testing.T) {
 	n := newNode(t)
 	for id := range uint64(100_000) {

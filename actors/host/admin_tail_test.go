@@ -9,7 +9,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// watch asks what has happened since a commit.
+// watch calls Tail, and returns the events after the given commit, each formatted as "counter/seq".
 func (n *node) watch(who string, after uint64) (seqs string, t Tail) {
 	n.t.Helper()
 	t, err := n.Tail(TailRequest{Who: who, After: after, Wants: func(t entity.Tenant) bool { return t == n.tenant("acme") }})

@@ -40,7 +40,8 @@ func TestAdmission_LimitsOnlyStandingQueue(t *testing.T) {
 		for pace, want := range map[time.Duration]int{time.Second: c.paced, 0: c.admitted} {
 			n := newNode(t)
 			got := 0
-			n.Served.Update(nil, []entity.Tenant{n.tenant("zeta")}) // Only a node's only tenant can fill the queue.
+			// A tenant can fill the queue only if the node has no other tenant.
+			n.Served.Update(nil, []entity.Tenant{n.tenant("zeta")})
 			for _, delay := range c.delays {
 				n.admits(1, 0)
 				n.pass(delay)

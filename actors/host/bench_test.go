@@ -10,13 +10,12 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// discardStore is a store that keeps nothing: what is measured is the host.
+// discardStore discards all writes, so that benchmarks measure only the host.
 type discardStore struct{ Store }
 
 func (*discardStore) Commit([]entity.Write) error { return nil }
 
-// One message through the host, from Submit to its reply, over 1,000 entities
-// with 8 calls of each caller in flight.
+// BenchmarkHost measures one message from Submit to its reply, with 1,000 entities and 8 calls in flight per caller.
 func BenchmarkHost(b *testing.B) {
 	const entities, callers, flight = 1000, 64, 8
 	c := newHostFixture(b, nil, func(cfg *Config) {

@@ -48,8 +48,7 @@ func TestClock_IgnoresSystemClockJump(t *testing.T) {
 	}
 }
 
-// A clock that is near is followed slowly: time never runs back, and a moment of a wrong
-// clock moves nothing.
+// The node adopts a small change of the system clock gradually, so its time never jumps or runs backward.
 func TestClock_FollowsSmallOffset(t *testing.T) {
 	n := newNode(t)
 	for _, off := range []time.Duration{40 * time.Minute, -40 * time.Minute} {
@@ -89,17 +88,17 @@ func TestClock_OperatorAcceptsSystemClock(t *testing.T) {
 	n.wantTime("back", right)
 }
 
-// What a node believes when it starts.
+// The cases cover the time that a node uses after a restart, and whether it treats that time as a guess.
 func TestClock_StartContinuesOrNeedsConfirmation(t *testing.T) {
 	const month = 30 * 24 * time.Hour
 	for name, c := range map[string]struct {
 		off     time.Duration // for how long the node was down
-		wrong   time.Duration // how far ahead the clock is then
+		wrong   time.Duration // how far ahead the system clock is at the restart
 		reboots bool
 		synced  bool
-		right   bool          // an operator says so
-		behind  time.Duration // how far the node is
-		guesses bool          // and it knows that it may be
+		right   bool          // the operator confirms the system clock
+		behind  time.Duration // the expected lag of the node's time
+		guesses bool          // whether the node should treat its time as a guess
 	}{
 		"soon":                          {off: time.Minute},
 		"later":                         {off: month},
@@ -135,8 +134,7 @@ func TestClock_StartContinuesOrNeedsConfirmation(t *testing.T) {
 	}
 }
 
-// Time servers are believed where nobody knows better, and not against what was counted
-// since they were believed.
+// A node that is unsure of the time accepts it from time servers. After that, it ignores their jumps.
 func TestClock_TrustsTimeServersOnce(t *testing.T) {
 	n := newNode(t)
 	n.wantTime("at first", n.wall)
@@ -147,7 +145,7 @@ func TestClock_TrustsTimeServersOnce(t *testing.T) {
 	if !n.ClockGuessed() {
 		t.Error("the time is known before they are found")
 	}
-	n.clockStatus.Synced = true // A machine that starts gets its time late.
+	n.clockStatus.Synced = true // The machine reaches its time servers only after booting.
 	n.Tick()
 	n.wantTime("when they were found", right)
 	if n.ClockGuessed() {
@@ -170,7 +168,7 @@ func TestClock_CorrectAfterSuspend(t *testing.T) {
 	n.wantOff("in the morning", 0)
 }
 
-// A quiet node that is switched off was not off since its last message.
+// An idle node records the time periodically, so that it does not mistake idle time for downtime after a reboot.
 func TestClock_IdleNodeCommitsTime(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
@@ -187,11 +185,11 @@ func TestClock_IdleNodeCommitsTime(t *testing.T) {
 	n.wantTime("after a reboot", n.wall)
 }
 
-// The machine was off for two months, and the server has worked for two hours before it learns that.
+// The machine was off for two months, and the server runs for two hours before its time is corrected.
 func TestClock_LagCausesNoEarlyDeletion(t *testing.T) {
 	const off = 60 * aDay
 	for name, c := range map[string]struct {
-		knows   bool // the machine has a clock that goes on without power
+		knows   bool // the machine's clock keeps running without power
 		correct func(*node)
 	}{
 		"an operator": {true, func(n *node) { n.AcceptClock() }},
@@ -222,7 +220,7 @@ func TestClock_LagCausesNoEarlyDeletion(t *testing.T) {
 		n.pass(2 * time.Hour)
 		n.numbers(1, Note(1), Say("meanwhile"))
 		c.correct(n)
-		n.numbers(2, Say("x")) // A commit.
+		n.numbers(2, Say("x")) // Forces a commit.
 		n.start()
 		n.pass(aDay - time.Minute)
 		n.tick()

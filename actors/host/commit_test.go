@@ -16,7 +16,6 @@ var (
 	overloaded = uint32(entity.Overloaded)
 )
 
-// Rule 3: persist, then release.
 func TestCommit_ReleasesOnlyWhenDurable(t *testing.T) {
 	n := newNode(t)
 	a, b, c := n.sharing()
@@ -95,7 +94,7 @@ func TestCommit_StepsContinueDuringSync(t *testing.T) {
 	n.wantNumbers("a, seq", n.numbers(1, Get("a"), Say("z")), 9, 3)
 }
 
-// Whoever hears an event may ask for it at once.
+// A client that receives an event must be able to query it immediately.
 func TestQuery_SeesOnlyReleasedWrites(t *testing.T) {
 	n := newNode(t)
 	a := func() uint64 {
@@ -146,13 +145,13 @@ func TestCommit_SkipsGroupWithoutWrites(t *testing.T) {
 	if len(n.heard) != 4 {
 		t.Errorf("released %q", n.heard)
 	}
-	n.dirty.Or(1) // An outcome may be taken before it is announced.
+	n.dirty.Or(1) // A shard can be marked dirty after its outcome was already committed.
 	if n.commit() {
 		t.Error("there is a group of nothing")
 	}
 }
 
-// The revision is the commit's, in commit order, and goes on after a restart.
+// Revisions follow commit order, and keep increasing after a restart.
 func TestCommit_RevisionsIncrease(t *testing.T) {
 	n := newNode(t)
 	var revisions []uint64

@@ -18,7 +18,7 @@ type fakeConsumer struct {
 	asked []string // events, in the order in which they came: "counter/seq"
 	open  []pendingEvent
 
-	questions []externalAsk // that nobody has answered
+	questions []externalAsk // unanswered asks
 }
 
 type pendingEvent struct {
@@ -37,7 +37,7 @@ func (o *fakeConsumer) Answer(q *entity.PendingAsk, done func()) {
 	o.questions = append(o.questions, externalAsk{q, done})
 }
 
-// judge answers the question that is open longest.
+// judge answers the oldest unanswered ask.
 func (o *fakeConsumer) judge(verdict string, err *entity.Error) {
 	a := o.questions[0]
 	o.questions = o.questions[1:]
@@ -51,14 +51,14 @@ type externalAsk struct {
 	done func()
 }
 
-// finish ends the handling that is open longest.
+// finish completes the oldest unfinished event with err.
 func (o *fakeConsumer) finish(err error) {
 	h := o.open[0]
 	o.open = o.open[1:]
 	h.done(err)
 }
 
-// newFakeConsumer is a node with an office, which follows what counters say.
+// newFakeConsumer returns a node and a fakeConsumer that receives the events of its counters.
 func newFakeConsumer(t *testing.T) (*node, *fakeConsumer) {
 	t.Helper()
 	o := &fakeConsumer{}
@@ -126,7 +126,7 @@ func TestConsumer_JournalIsEmptyWithoutAny(t *testing.T) {
 	n.config.Consumers = map[string]Consumer{"clerk": o}
 	n.start()
 	n.submit("a", 1, Say("y"))
-	n.submit("b", 2, Add("a")) // It is no event.
+	n.submit("b", 2, Add("a")) // Emits no event.
 	n.settle()
 	o.want(t, "a consumer that does not want the past", "1/2")
 	n.config.Consumers = nil
@@ -144,7 +144,7 @@ func TestConsumer_FailureBlocksOnlyItsEntity(t *testing.T) {
 		o.want(t, "again", "1/1")
 		failed := o.open[0].done
 		o.finish(errBusy)
-		failed(errBusy) // Who says it twice is heard once.
+		failed(errBusy) // A second call of done is ignored.
 		n.settle()
 		if len(n.timers) != 1 {
 			t.Fatalf("%d waits, want one", len(n.timers))
@@ -229,13 +229,14 @@ func TestConsumer_DeadLettersExpiredEvent(t *testing.T) {
 	n.wantRows("in the end", 0, 0, 0)
 }
 
-// What was not handled when the power went comes again, and so does what was handled just before.
+// After a crash, the consumer receives all unhandled events again, and also events that it handled just before the
+// crash.
 func TestConsumer_ResumesAfterRestart(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.submit("b", 2, Say("tea"))
 	n.settle()
-	o.finish(nil) // Done, and the power goes before anybody knows.
+	o.finish(nil) // The node crashes before it records this success.
 	o.open = nil
 	n.start()
 	n.Tick()
@@ -244,7 +245,7 @@ func TestConsumer_ResumesAfterRestart(t *testing.T) {
 	o.finish(errBusy)
 	o.finish(nil)
 	n.settle()
-	n.start() // Now one counter is in the outbox.
+	n.start() // One counter's events are now in the outbox.
 	n.Tick()
 	n.settle()
 	o.want(t, "after another restart", "1/1", "2/1")
@@ -254,7 +255,7 @@ func TestConsumer_ResumesAfterRestart(t *testing.T) {
 	o.want(t, "then", "1/2")
 }
 
-// A server may be off for longer than an event is retried. Each event still gets an attempt.
+// Each event gets a delivery attempt, even if the server was down for longer than the retry period.
 func TestConsumer_CatchesUpAfterAWeek(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
@@ -294,7 +295,7 @@ func TestConsumer_EventsWaitWhileItIsMissing(t *testing.T) {
 	n.wantRows("in the end", 0, 0, 0)
 }
 
-// An answer that takes an hour delays only the events of its entity.
+// An event that takes an hour to handle delays only later events of the same entity.
 func TestConsumer_SlowEventBlocksNoOthers(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
@@ -315,7 +316,7 @@ func TestConsumer_SlowEventBlocksNoOthers(t *testing.T) {
 	}
 	o.want(t, "in an hour", "1/1", "2/1", "2/2")
 	n.wantRows("of the slow ones", 3, 0, 0)
-	tea.done(nil) // It has said so before.
+	tea.done(nil) // This event was already completed.
 	n.settle()
 	n.wantRows("after something old", 3, 0, 0)
 	gin.done(nil)
@@ -387,7 +388,7 @@ func TestConsumer_BacklogStaysOnDiskAndInOrder(t *testing.T) {
 	for len(o.open) > 0 {
 		most = max(most, n.inMemory())
 		o.finish(nil)
-		if len(o.asked)%7 == 0 && len(o.asked) < 2000 { // More come meanwhile.
+		if len(o.asked)%7 == 0 && len(o.asked) < 2000 { // More events arrive while the backlog drains.
 			want = append(want, fmt.Sprint("1/", len(want)))
 			n.submit("a", 1, Say("more"))
 		}
@@ -400,7 +401,7 @@ func TestConsumer_BacklogStaysOnDiskAndInOrder(t *testing.T) {
 	n.wantRows("in the end", 0, 0, 0)
 }
 
-// inMemory is the most tells of a pair that are in memory.
+// inMemory returns the largest number of tells in memory for any one sender and receiver.
 func (n *node) inMemory() (most int) {
 	for _, q := range n.outbox.pairs {
 		most = max(most, len(q.tells))
@@ -417,7 +418,7 @@ func TestConsumer_WaitsThreeDaysAtDamagedRow(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.submit("b", 2, Say("waits"))
-	for range 3 { // A restart does not begin the three days again.
+	for range 3 { // A restart does not reset the three-day retry period.
 		n.tick()
 		n.tick()
 		n.start()
@@ -456,7 +457,7 @@ func TestConsumer_NotWokenByUnrelatedEvents(t *testing.T) {
 	o.want(t, "its own", "1/2")
 }
 
-// newConcurrentConsumer is a node with a consumer that begins with the first note, and has its events together.
+// newConcurrentConsumer returns a node and a consumer that starts at the first note and handles events concurrently.
 func newConcurrentConsumer(t *testing.T) (*node, *fakeConsumer) {
 	t.Helper()
 	o := &fakeConsumer{}
@@ -503,12 +504,12 @@ func TestConsumer_ConcurrentEventsStayInJournal(t *testing.T) {
 	n.wantJournal("when all are done", 0)
 }
 
-// A backfillConsumer handles events in any order that a Consumer allows, and checks theirs.
+// A backfillConsumer completes events in any order that Consumer allows, and checks the order in which they arrive.
 type backfillConsumer struct {
 	*fakeConsumer
 	t    *testing.T
 	last map[entity.Ref]uint64 // the newest event of each log that it has handled
-	most int                   // events that were being handled at once
+	most int                   // the peak number of events in progress
 }
 
 func (r *backfillConsumer) Handle(e entity.JournalEntry, done func(error)) {
@@ -522,8 +523,7 @@ func (r *backfillConsumer) Handle(e entity.JournalEntry, done func(error)) {
 	r.most = max(r.most, len(r.open))
 }
 
-// A new consumer that wants the past finds thousands of logs, while more is said, and while the power
-// goes again and again.
+// A new consumer backfills thousands of logs while new events arrive and the node crashes repeatedly.
 func TestConsumer_BackfillsWhileHandlingNewEvents(t *testing.T) {
 	const logs, long = 2000, 7
 	n := newNode(t)

@@ -39,7 +39,7 @@ func TestSubmit_TellsDoNotFillMailbox(t *testing.T) {
 		n.submit("teller", from, To(1, Add("a")))
 	}
 	n.run()
-	n.commit() // Three tells wait before the client.
+	n.commit() // Three tells are queued ahead of the client's call.
 	n.heard = nil
 	n.submit("client", 1, Add("b"))
 	n.settle()
@@ -152,7 +152,7 @@ func TestQuery_PositionsAndPagesAreDurable(t *testing.T) {
 	if len(page.Events) != 1 || page.Through != 1 || page.More || page.Err != nil {
 		t.Errorf("page = %+v", page)
 	}
-	// A bug in the rules of a log stays with its reader.
+	// A panic in a log's access rules affects only the reader that triggered it.
 	n.numbers(1, Allow(&Grant{UserId: "panic"}))
 	n.Replay(n.caller("acme", "panic"), nil, one, 0, 9, func(p entity.Page) { page = p })
 	n.Positions(n.caller("acme", "panic"), nil, []entity.Ref{one}, func(all []entity.Position) { got = all })
@@ -172,7 +172,7 @@ func TestQuery_PanicIsIsolated(t *testing.T) {
 	}
 }
 
-// Rule 13: a tenant is part of an entity's name.
+// The tenant is part of an entity's address.
 func TestTenants_AreIsolated(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("of acme"), Set("a", 1))

@@ -15,8 +15,8 @@ import (
 	"kith/actors/policy"
 )
 
-// A node is a Core that the test drives by hand: one thread, queues in order.
-// It is the core's scheduler, clock and listener.
+// A node is a Core that the test drives step by step on one goroutine. It also acts as the Core's scheduler, clock and
+// listener.
 type node struct {
 	t *testing.T
 	*Core
@@ -28,14 +28,14 @@ type node struct {
 	queries []func()
 	timers  []*timer
 	wakes   int
-	full    bool // the query pool takes nothing
+	full    bool // the query pool rejects new work
 	fatal   error
 
 	wall        time.Time
 	elapsed     time.Duration
 	clockStatus ClockStatus
 
-	heard []string // what was released, in order
+	heard []string // released results and events, in order
 }
 
 type turn struct {
@@ -70,8 +70,7 @@ func newNode(t *testing.T, change ...func(*Config)) *node {
 	return n
 }
 
-// start opens the store, as after a crash if the node ran before: what was not
-// committed is gone.
+// start starts the node. If the node ran before, uncommitted writes are lost, as in a crash.
 func (n *node) start() {
 	n.t.Helper()
 	n.turns = nil
@@ -84,7 +83,7 @@ func (n *node) start() {
 	n.Core = core
 }
 
-// commitCounter is the store of a node, whose commits it counts.
+// commitCounter wraps a node's store and counts its commits.
 type commitCounter struct {
 	*Store
 	n *node
@@ -135,11 +134,11 @@ func (n *node) After(d time.Duration, f func()) (stop func() bool) {
 
 // The clock.
 
-func (n *node) Now() time.Time         { return n.wall } // Of the machine; the Core's own is n.Core.Now.
+func (n *node) Now() time.Time         { return n.wall } // The system time, unlike n.Core.Now.
 func (n *node) Elapsed() time.Duration { return n.elapsed }
 func (n *node) Status() ClockStatus    { return n.clockStatus }
 
-// pass lets time pass by both clocks, and what was due happens.
+// pass advances the wall clock and the monotonic clock, and fires the timers that are due.
 func (n *node) pass(d time.Duration) {
 	n.wall = n.wall.Add(d)
 	n.elapsed = n.elapsed + d
@@ -148,7 +147,7 @@ func (n *node) pass(d time.Duration) {
 	n.timers = nil
 	for _, t := range due {
 		switch {
-		case t.f == nil: // It was stopped by one before it.
+		case t.f == nil: // An earlier timer stopped this one.
 		case t.at <= n.elapsed:
 			t.f()
 		default:
@@ -168,7 +167,7 @@ func (n *node) Published(e *entity.Event) {
 
 func (n *node) Released() { n.heard = append(n.heard, "flush") }
 
-// run gives every queued job its turn, and those that come meanwhile.
+// run runs jobs until the queue is empty.
 func (n *node) run() {
 	for len(n.turns) > 0 {
 		t := n.turns[0]
@@ -177,7 +176,7 @@ func (n *node) run() {
 	}
 }
 
-// commit makes one group durable and releases it. False: there was none.
+// commit makes one batch durable and releases its results. It returns false if there was nothing to commit.
 func (n *node) commit() bool {
 	n.t.Helper()
 	g := n.Take()
@@ -191,7 +190,7 @@ func (n *node) commit() bool {
 	return true
 }
 
-// answer runs the queries that wait.
+// answer runs the pending queries.
 func (n *node) answer() {
 	for len(n.queries) > 0 {
 		f := n.queries[0]
@@ -226,7 +225,7 @@ func (n *node) caller(tenant, user string) entity.Caller {
 	return entity.UserCaller(t, user, "phone")
 }
 
-// call addresses a request of ann's.
+// call builds the Call for a request from ann.
 func (n *node) call(req entity.Message) *entity.Call {
 	n.t.Helper()
 	return n.callBy(n.caller("acme", "ann"), req)
@@ -242,8 +241,8 @@ func (n *node) callBy(by entity.Caller, req entity.Message) *entity.Call {
 	return c
 }
 
-// submit runs a program on a counter; its name appears in heard once it is
-// released, with the code of a refusal.
+// submit submits acts to a counter. When the result is released, name is appended to n.heard, with the error code if
+// the call failed.
 func (n *node) submit(name string, counter uint64, acts ...*Act) {
 	n.t.Helper()
 	n.submitAs(name, "", counter, acts...)
@@ -259,7 +258,7 @@ func (n *node) submitAs(name, requestID string, counter uint64, acts ...*Act) {
 	})
 }
 
-// numbers runs a program on a counter and returns what it replies.
+// numbers runs acts on a counter and returns the numbers in the reply.
 func (n *node) numbers(counter uint64, acts ...*Act) []uint64 {
 	n.t.Helper()
 	var result entity.Result
@@ -271,7 +270,7 @@ func (n *node) numbers(counter uint64, acts ...*Act) []uint64 {
 	return result.Reply.(*DoResponse).Numbers
 }
 
-// look runs a query on a counter and returns what it replies.
+// look runs a query on a counter and returns its result.
 func (n *node) look(counter uint64, acts ...*Act) (got entity.Result) {
 	n.t.Helper()
 	n.Submit(n.call(&LookRequest{CounterId: counter, Acts: acts}), func(r entity.Result) { got = r })
@@ -287,7 +286,7 @@ func (n *node) activations() (count int) {
 	return count
 }
 
-// want checks what was released since the last look.
+// want checks the results and events that were released since the last check.
 func (n *node) want(what string, want ...string) {
 	n.t.Helper()
 	if !slices.Equal(n.heard, want) {
@@ -303,7 +302,7 @@ func (n *node) wantNumbers(what string, got []uint64, want ...uint64) {
 	}
 }
 
-// sharing returns two counters of one shard, and a third of another.
+// sharing returns three counter IDs: a and b are in the same shard, and c is in a different shard.
 func (n *node) sharing() (a, b, c uint64) {
 	shard := func(id uint64) uint16 { return entity.Conversation(n.tenant("acme"), id).Shard() }
 	a = 1
@@ -318,10 +317,10 @@ func (n *node) sharing() (a, b, c uint64) {
 	return a, b, c
 }
 
-// rows counts the rows of a kernel table of the shards: the outbox, the dead.
+// rows counts the rows of a per-shard kernel table, such as the outbox or the dead letters.
 func (n *node) rows(table byte) (count int) {
 	err := n.store.Rows().Scan(nil, nil, false, func(key, _ []byte) bool {
-		// shard(2) tenant(4) kind(1) table: those of a shard have tenant and kind 0.
+		// The key layout is shard(2) tenant(4) kind(1) table. A shard's own rows have tenant 0 and kind 0.
 		if len(key) > 7 && string(key[2:7]) == "\x00\x00\x00\x00\x00" && key[7] == table {
 			count++
 		}

@@ -57,7 +57,7 @@ func newHostFixture(t testing.TB, listener Listener, change ...func(*Config)) *h
 	return c
 }
 
-// stop ends the host, which must drain.
+// stop stops the host, and checks that it finishes all pending work.
 func (c *hostFixture) stop() {
 	c.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -85,7 +85,7 @@ func (c *hostFixture) call(user string, req entity.Message) *entity.Call {
 // corresponding replies.
 type orderChecker struct {
 	t       testing.TB
-	mu      sync.Mutex // guards what is below
+	mu      sync.Mutex // guards the fields below
 	heads   map[entity.Ref]uint64
 	replied map[entity.Ref]uint64 // highest seq in a reply
 	heard   int
@@ -120,7 +120,7 @@ func TestHost_KeepsOrderPerEntity(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	const callers, calls, counters = 8, 600, 40
 	crowd := newOrderChecker(t)
-	// Every entity is idle at once, so they come and go all the time.
+	// Entities become idle immediately, so they are constantly loaded and unloaded.
 	c := newHostFixture(t, crowd, func(cfg *Config) { cfg.IdleAfter = 1 })
 	over := make(chan struct{})
 	var sweeping sync.WaitGroup
@@ -136,7 +136,7 @@ func TestHost_KeepsOrderPerEntity(t *testing.T) {
 	})
 	var answered atomic.Int64
 	var working sync.WaitGroup
-	// The first event is rewritten while the committer may be stamping it.
+	// The first event is rewritten while the committer may be setting its revision.
 	acts := []*Act{Say("x"), Add("a"), Revise(1, "y"), Quote(1)}
 	for who := range callers {
 		working.Go(func() {
@@ -238,7 +238,7 @@ func TestHost_StopDrainsAcceptedCalls(t *testing.T) {
 	}
 }
 
-// slowStore is a store that takes its time to say whether the disk is full.
+// slowStore blocks when it is asked whether the disk is full.
 type slowStore struct {
 	*Store
 	asked, answer chan struct{}
@@ -250,8 +250,7 @@ func (s slowStore) Low() bool {
 	return true
 }
 
-// A call that came before Stop is one of those that Stop answers for, even if
-// it has not reached its entity.
+// Stop must wait for a call that was submitted earlier, even if the call has not reached its entity yet.
 func TestHost_StopSeesRacingCall(t *testing.T) {
 	store := slowStore{&Store{}, make(chan struct{}), make(chan struct{})}
 	c := newHostFixture(t, nil, func(cfg *Config) { cfg.Storage = store })
@@ -335,7 +334,7 @@ func TestHost_StartFailsOnUnreadableStore(t *testing.T) {
 	c.Submit(c.call("ann", &DoRequest{CounterId: 1, Acts: []*Act{Say("x"), To(2, Say("y"))}}), func(entity.Result) { close(done) })
 	<-done
 	c.stop()
-	// The row of the last commit: the first of the node's own.
+	// This key records the last commit. It is the first of the node's own rows.
 	key := entity.Key{0xFF, 0xFF, 0, 0, 0, 0, 0, 0x08}
 	if err := c.store.Commit([]entity.Write{{Key: key, Val: []byte{0xff}}}); err != nil {
 		t.Fatal(err)
@@ -428,7 +427,7 @@ func TestDispatcher_BusyEntitiesStarveNoOthers(t *testing.T) {
 		}
 	})
 	system.Root.Send(quiet, keepBusy{})
-	<-ran // Without relief it never runs.
+	<-ran // Blocks forever if the busy actor starves the quiet one.
 	close(stop)
 	w.stop()
 	running.Wait()

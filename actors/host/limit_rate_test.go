@@ -11,7 +11,7 @@ import (
 	"kith/actors/pb"
 )
 
-// pacedNode has a command that hears a caller once in three seconds.
+// pacedNode returns a node that throttles Counters.Do to one call per caller every three seconds.
 func pacedNode(t *testing.T) *node {
 	t.Helper()
 	n := newNode(t)
@@ -19,13 +19,13 @@ func pacedNode(t *testing.T) *node {
 	return n
 }
 
-// knock makes a call of the command, and reports whether it was run.
+// knock calls the throttled command, and reports whether it ran.
 func (n *node) knock(user string, counter uint64) bool {
 	n.t.Helper()
 	return n.heardAs(user, &DoRequest{CounterId: counter, Acts: []*Act{Add("a")}})
 }
 
-// flick is knock by who puts a light on or off.
+// flick is like knock, but the call also turns a light on or off.
 func (n *node) flick(user string, light Light) bool {
 	n.t.Helper()
 	return n.heardAs(user, &DoRequest{CounterId: 1, Acts: []*Act{Add("a")}, Light: light})
@@ -73,7 +73,7 @@ func TestThrottle_RunsOncePerIntervalCallerAndEntity(t *testing.T) {
 	}
 }
 
-// What ends a state is heard however soon it comes; but a flood of it is not.
+// A call that ends a state, such as turning the light off, is never throttled the first time. Repeats of it are.
 func TestThrottle_AcceptsCallThatEndsState(t *testing.T) {
 	n := pacedNode(t)
 	for i, c := range []struct {
@@ -96,7 +96,7 @@ func TestThrottle_AcceptsCallThatEndsState(t *testing.T) {
 	}
 }
 
-// wantNumbersAfter checks a count, once its entity hears ann again.
+// wantNumbersAfter advances the clock by d, so that ann is no longer throttled, and checks a counter's value.
 func (n *node) wantNumbersAfter(d time.Duration, counter, want uint64) {
 	n.t.Helper()
 	n.pass(d)
@@ -111,7 +111,7 @@ func TestThrottle_HoldsAcrossPeriods(t *testing.T) {
 		t.Fatal("the first call was not heard")
 	}
 	n.pass(time.Second)
-	n.knock("ann", 9) // What is old is forgotten here.
+	n.knock("ann", 9) // This call evicts old throttle entries.
 	if n.knock("ann", 1) {
 		t.Error("a call was heard a second after the last one")
 	}
@@ -163,7 +163,7 @@ func TestThrottle_EarlyCallIsAnsweredWithoutEffect(t *testing.T) {
 	}
 }
 
-// Or the corrected call would be answered and dropped.
+// A refused call must not count toward the throttle. Otherwise the corrected call would be silently dropped.
 func TestThrottle_RefundsRefusedCall(t *testing.T) {
 	n := pacedNode(t)
 	var got entity.Result
@@ -196,8 +196,9 @@ func TestQuota_GrantsBurstThenRate(t *testing.T) {
 	got := [...]int{granted(1, 8), granted(2, 8), granted(3, 4), granted(3, 20), 0}
 	n.elapsed += 2 * time.Second
 	got[4] = granted(1, 20)
-	// The first has its burst, and the second the rest of the shared one. A small burst is refused while a large one is
-	// not, and these refusals cost the third nothing. Then two seconds have passed for the first.
+	// The first caller gets its full burst, and the second gets the rest of the shared burst. The third is refused with
+	// a small burst but not with a large one, and is not charged for the refusals. The last value is the first caller's
+	// refill after two seconds.
 	if want := [...]int{5, 3, 0, 5, 2}; got != want {
 		t.Errorf("granted = %v, want %v", got, want)
 	}

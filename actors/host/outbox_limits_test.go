@@ -10,7 +10,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// flooded has somebody tell ten counters, of which two may run at a time.
+// flooded returns a node on which one caller has sent tells to ten counters. Only two of the tells may run at a time.
 func flooded(t *testing.T) *node {
 	n := newNode(t, func(c *Config) { c.MaxTellsPerCaller = 2 })
 	var acts []*Act
@@ -219,8 +219,7 @@ func TestOutbox_LongQueueStaysOnDiskAndInOrder(t *testing.T) {
 	n.wantRows("in the end", 0, 0, 0)
 }
 
-// TestDeadLetters_ReplayedOnceInLongQueue replays some while more tells of
-// their pair wait than are in memory.
+// Dead letters are replayed while their sender and receiver have more pending tells than fit in memory.
 func TestDeadLetters_ReplayedOnceInLongQueue(t *testing.T) {
 	n := newNode(t)
 	const dead, all = 5, 300
@@ -241,7 +240,7 @@ func TestDeadLetters_ReplayedOnceInLongQueue(t *testing.T) {
 	}
 	n.commit()
 	n.run()
-	n.start() // The replay is cut short.
+	n.start() // The restart interrupts the replay.
 	n.settle()
 	var before, later []string
 	for _, text := range n.texts(2) {
@@ -265,8 +264,8 @@ func TestDeadLetters_ReplayedOnceInLongQueue(t *testing.T) {
 	}
 }
 
-// A dead-lettered timer becomes a tell of the entity to itself, with a later number than
-// tells that still wait.
+// A dead-lettered timer is replayed as a tell from the entity to itself. Its number is higher than the numbers of
+// pending tells, which must still run.
 func TestDeadLetters_ReplayedTimerSkipsNoTell(t *testing.T) {
 	n := newNode(t)
 	const all = 3 * maxQueued
@@ -277,7 +276,7 @@ func TestDeadLetters_ReplayedTimerSkipsNoTell(t *testing.T) {
 	n.submit("a", 1, acts...)
 	n.run()
 	n.commit()
-	first := n.turns // The first of the tells to itself.
+	first := n.turns // The entity's first tell to itself.
 	n.turns = nil
 	n.pass(time.Second)
 	n.Tick()

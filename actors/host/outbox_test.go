@@ -17,12 +17,12 @@ const (
 	deadTable   = 0x07
 )
 
-// wantRows checks the outbox, the dead letters, and what receivers remember.
+// wantRows checks the numbers of outbox rows, dead letters and inbox rows.
 func (n *node) wantRows(what string, outbox, dead, heard int) {
 	n.t.Helper()
 	remembered := 0
 	err := n.store.Rows().Scan(nil, nil, false, func(key, _ []byte) bool {
-		// shard(2) tenant(4) kind(1) id(8) table: 0x05 is what was heard.
+		// The key layout is shard(2) tenant(4) kind(1) id(8) table. Table 0x05 is the inbox.
 		if len(key) > 15 && key[6] != 0 && key[15] == 0x05 {
 			remembered++
 		}
@@ -63,10 +63,10 @@ func TestOutbox_DeliversAfterCommitAndCleansUp(t *testing.T) {
 	n.wantNumbers("a", n.numbers(2, Get("a")), 1)
 }
 
-// order is a program that counts in keys what came when: place k has tell i.
+// order returns acts that emit i as an event, so that the log records the order of delivery.
 func order(i int) []*Act { return []*Act{Say(fmt.Sprint(i))} }
 
-// texts are what a counter has said.
+// texts returns the texts of a counter's events.
 func (n *node) texts(counter uint64) (all []string) {
 	n.t.Helper()
 	for after, more := uint64(0), true; more; {
@@ -111,7 +111,7 @@ func TestOutbox_DeliversInOrderPerPair(t *testing.T) {
 }
 
 func TestOutbox_ResumesAfterRestart(t *testing.T) {
-	// Crash after each number of commits: nothing is lost, nothing runs twice.
+	// Crash after 0, 1, 2 and more commits. No tell may be lost or run twice.
 	for crash := range 12 {
 		n := newNode(t)
 		var want []string
@@ -127,7 +127,7 @@ func TestOutbox_ResumesAfterRestart(t *testing.T) {
 				break
 			}
 		}
-		n.run() // Steps whose outcomes are lost with the node.
+		n.run() // The crash discards the outcomes of these Steps.
 		n.start()
 		n.settle()
 		if got := n.texts(2); !slices.Equal(got, want) {
@@ -188,7 +188,7 @@ func TestOutbox_RetriesOverloadWithBackoff(t *testing.T) {
 		}
 	}
 	n.wantRows("while it is overloaded", 2, 0, 0)
-	n.wantNumbers("c", n.numbers(3, Get("c")), 1) // Another pair goes on.
+	n.wantNumbers("c", n.numbers(3, Get("c")), 1) // Tells between other entities are still delivered.
 	n.wantNumbers("a, b", n.numbers(2, Get("a"), Get("b")), 0, 0)
 }
 
@@ -217,7 +217,7 @@ func TestOutbox_DeadLettersAfterFivePanics(t *testing.T) {
 	n.wantRows("when it is parked", 0, 1, 0)
 	n.wantNumbers("a, b", n.numbers(2, Get("a"), Get("b")), 1, 1)
 
-	// It comes back after later ones, panics again, and is dead-lettered again.
+	// The tell is replayed after later tells, panics again, and becomes a dead letter again.
 	count, err := n.ReplayDeadLetters()
 	if err != nil || count != 1 {
 		t.Fatalf("%d replayed, %v", count, err)
@@ -232,7 +232,8 @@ func TestOutbox_DeadLettersAfterFivePanics(t *testing.T) {
 	n.wantNumbers("c", n.numbers(2, Get("c")), 1)
 }
 
-// A dead-lettered tell whose bug is gone runs, also beside later tells of its pair.
+// Once the cause of its failure is fixed, a replayed dead letter runs, even while later tells between the same entities
+// are in flight.
 func TestDeadLetters_ReplayRunsTell(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")))
@@ -241,7 +242,7 @@ func TestDeadLetters_ReplayRunsTell(t *testing.T) {
 	n.park(1)
 	n.submit("teller", 1, To(2, Add("b")), To(2, Add("b")))
 	n.run()
-	n.commit() // The later ones are on their way.
+	n.commit() // The later tells are in flight.
 	if count, err := n.ReplayDeadLetters(); count != 1 || err != nil {
 		t.Fatalf("%d replayed, %v", count, err)
 	}
@@ -290,7 +291,7 @@ func TestDeadLetters_OneReplayAtATime(t *testing.T) {
 	}
 }
 
-// park has what is in the outbox dead-lettered: for a while its tenant is gone.
+// park turns all tells in the outbox into dead letters, by briefly running the node without their tenant.
 func (n *node) park(tells int) {
 	n.t.Helper()
 	all := n.config.Tenants
@@ -302,7 +303,8 @@ func (n *node) park(tells int) {
 	n.start()
 }
 
-// unknowing starts the node as a version that has no methods.
+// unknowing restarts the node with a registry that has no methods. The returned function restarts it with the original
+// registry.
 func (n *node) unknowing() (again func()) {
 	n.t.Helper()
 	nothing, err := entity.NewIn("kith.nothing")
@@ -318,7 +320,7 @@ func (n *node) unknowing() (again func()) {
 	}
 }
 
-// wantWaiting checks what an operator sees of what waits for another server.
+// wantWaiting checks the operator's list of work that is waiting because this version does not know its method.
 func (n *node) wantWaiting(methods ...string) {
 	n.t.Helper()
 	deadLetters, all, err := n.DeadLetters(10)
@@ -333,7 +335,7 @@ func (n *node) wantWaiting(methods ...string) {
 	}
 }
 
-// An upgrade in pieces, or a step back, must not lose what another version has promised.
+// A rolling upgrade or a downgrade must not lose tells that another version has queued.
 func TestOutbox_KeepsUnknownMethod(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")), To(3, Add("a")))
@@ -356,7 +358,7 @@ func TestOutbox_KeepsUnknownMethod(t *testing.T) {
 	n.wantRows("when it has run", 0, 0, 0)
 }
 
-// What nobody knows stays a dead letter, and keeps no others from being replayed.
+// A dead letter with an unknown method is kept, and does not block the replay of other dead letters.
 func TestDeadLetters_UnknownMethodStays(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")))
@@ -389,7 +391,6 @@ func TestOutbox_DeadLettersTellOfRemovedTenant(t *testing.T) {
 	n.wantNumbers("a", n.numbers(2, Get("a")), 1)
 }
 
-// A tell may tell: all the way round and to the end.
 func TestOutbox_TellMaySendTells(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a"), To(3, Add("a"), To(1, Add("a")), To(2, Add("a")))))
@@ -412,8 +413,8 @@ func (e *outboxProbe) Published(event *entity.Event) {
 	e.Listener.Published(event)
 }
 
-// Who connects when an event has just been published has missed it, and must wait for
-// what it tells them.
+// A device that connects just after an event is published misses the event, and must wait for the same Step's tells.
+// The tells must therefore be queued first.
 func TestOutbox_QueuesTellsBeforePublishing(t *testing.T) {
 	e := &outboxProbe{}
 	n := newNode(t, func(c *Config) {
@@ -442,7 +443,7 @@ func TestInbox_CleanedUpAfterCrash(t *testing.T) {
 		n.start()
 		resumed := len(n.turns)
 		n.Tick()
-		n.turns = slices.Concat(n.turns[resumed:], n.turns[:resumed]) // The sweep comes before the tells that are sent again.
+		n.turns = slices.Concat(n.turns[resumed:], n.turns[:resumed]) // Run the sweep before the redelivered tells.
 		n.settle()
 		n.wantRows(fmt.Sprintf("a crash after %d commits", crash), 0, 0, 0)
 		if got := n.texts(2); len(got) != 3*min(crash, 1) {

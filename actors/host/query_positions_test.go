@@ -8,8 +8,8 @@ import (
 	"kith/actors/pb"
 )
 
-// What users have not been told in time their rows do not say: perhaps there are
-// conversations of which a device hears nothing.
+// While tells to a user are pending, the user's rows may lack some conversations. If the tells do not arrive in time,
+// the positions are marked as incomplete.
 func TestInitialPositions_IncompleteWhileTellsArePending(t *testing.T) {
 	reg, err := entity.New(feature.All...)
 	if err != nil {
@@ -24,7 +24,7 @@ func TestInitialPositions_IncompleteWhileTellsArePending(t *testing.T) {
 	for _, c := range []struct{ expected, deaf, waits int }{{0, 0, 0}, {1, 0, maxTellWaits}, {1, 1, 0}} {
 		expected := c.expected
 		n.outbox.to = map[entity.Ref]int{ann.Ref(): expected}
-		n.outbox.blocked = map[entity.Ref]int{ann.Ref(): c.deaf} // What waits for another server is not waited for.
+		n.outbox.blocked = map[entity.Ref]int{ann.Ref(): c.deaf} // The login does not wait for blocked tells.
 		var got []entity.InitialPositions
 		n.InitialPositions(ann, nil, nil, func(w entity.InitialPositions) { got = append(got, w) })
 		for range c.waits {
@@ -37,8 +37,8 @@ func TestInitialPositions_IncompleteWhileTellsArePending(t *testing.T) {
 	}
 }
 
-// Two look where a log stands. When somebody leaves, what the first one has read may be
-// older than that, and it is too late to notice what was published in between.
+// Two readers look up a log's head, and between their lookups a member leaves, which invalidates the cache entry. The
+// first reader's result may be stale, and must not be cached.
 func TestHeadCache_DiscardsReadFromBeforeInvalidation(t *testing.T) {
 	var h headCache
 	ref := entity.Conversation(1, 5)

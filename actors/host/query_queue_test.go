@@ -9,7 +9,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// asks submits a query of a user, and has its answer noted.
+// asks submits a query as a user. The result is appended to n.heard.
 func (n *node) asks(tenant, user string, gone func() bool) {
 	call := n.callBy(n.caller(tenant, user), &LookRequest{CounterId: 1, Acts: []*Act{Get("a")}})
 	call.Canceled = gone
@@ -22,8 +22,7 @@ func (n *node) asks(tenant, user string, gone func() bool) {
 	})
 }
 
-// turns has the pool answer until something is said, and returns how many answers
-// came before it.
+// turnsUntil runs queries until one has the given result, and returns how many ran before it.
 func (n *node) turnsUntil(said string) int {
 	n.t.Helper()
 	for turns := 0; len(n.queries) > 0; turns++ {
@@ -39,8 +38,8 @@ func (n *node) turnsUntil(said string) int {
 	return 0
 }
 
-// 26 people ask for more than the pool can answer. Somebody who asks once in a while
-// waits for one question of each, and not for all that they have asked.
+// 26 users overload the query pool. An occasional user waits for at most one query from each of them, instead of their
+// whole backlog.
 func TestFairQueue_HeavyUserDelaysNoOthers(t *testing.T) {
 	const greedy, calls = 26, 7
 	n := newNode(t)
@@ -59,7 +58,7 @@ func TestFairQueue_HeavyUserDelaysNoOthers(t *testing.T) {
 			t.Errorf("%d questions were answered before ann's, want one of each of the %d others at most", got, greedy)
 		}
 	}
-	// A login is one question, too, and one's own queries do not hold it up.
+	// A login takes one turn, and does not wait behind the same user's queries.
 	before := 0
 	stood := false
 	n.Positions(n.caller("acme", "greedy0"), nil, []entity.Ref{entity.Conversation(n.tenant("acme"), 1)}, func(all []entity.Position) {
@@ -73,7 +72,7 @@ func TestFairQueue_HeavyUserDelaysNoOthers(t *testing.T) {
 	if !stood || before > greedy+1 {
 		t.Errorf("the login was answered: %v, after %d questions", stood, before)
 	}
-	// Another tenant's users are as far from it as if there were one of them.
+	// Tenants take turns too, so another tenant's user waits for at most one query.
 	n.asks("zeta", "zoe", nil)
 	if got := n.turnsUntil("zoe ok"); got > 1 {
 		t.Errorf("%d questions of another tenant were answered before, want 1 at most", got)
@@ -114,7 +113,7 @@ func TestFairQueue_BoundedButAdmitsIdleUser(t *testing.T) {
 	}
 }
 
-// A client that asks and disconnects, again and again, costs the others nothing.
+// A client that repeatedly sends queries and disconnects must not delay other clients.
 func TestFairQueue_SkipsCanceledQueries(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
@@ -134,7 +133,7 @@ func TestFairQueue_SkipsCanceledQueries(t *testing.T) {
 		}
 	})
 	left = true
-	n.asks("acme", "fickle", nil) // They are back.
+	n.asks("acme", "fickle", nil) // The client reconnects.
 	n.asks("acme", "ann", nil)
 	if got := n.turnsUntil("fickle ok"); got > 1 {
 		t.Errorf("%d turns went to who has gone", got)
@@ -143,7 +142,7 @@ func TestFairQueue_SkipsCanceledQueries(t *testing.T) {
 	if !n.Idle() || n.queue.waiting != 0 || n.queue.turns != 0 {
 		t.Errorf("something is left: %+v", &n.queue)
 	}
-	for range 3 * maxWaiting { // The turns that were not needed are used for the next questions.
+	for range 3 * maxWaiting { // The turns of canceled queries go to later queries.
 		n.asks("acme", "fickle", func() bool { return true })
 		n.asks("acme", "ann", nil)
 		n.queries[0]()
@@ -154,8 +153,7 @@ func TestFairQueue_SkipsCanceledQueries(t *testing.T) {
 	}
 }
 
-// Whoever charges a caller learns what was read and written for them, also through
-// what a query asks others.
+// A Result reports the rows and bytes that the call read and wrote, including the reads of its asks.
 func TestResult_ReportsCost(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"), Set("a", 1))
@@ -176,7 +174,8 @@ func TestResult_ReportsCost(t *testing.T) {
 	}
 }
 
-// A query may leave out what has not been written since; so in doubt it has been.
+// A query may skip entities that have not changed since a revision. If an entity's last write is unknown, it must
+// therefore count as just written.
 func TestLastWrites_NeverUnderestimates(t *testing.T) {
 	n := newNode(t)
 	one := entity.Conversation(n.tenant("acme"), 1)
@@ -196,7 +195,7 @@ func TestLastWrites_NeverUnderestimates(t *testing.T) {
 	}
 }
 
-// Each question of the greedy one lets the rest of the pool run, as if it were slow.
+// To simulate slowness, each query of the greedy user runs the rest of the pool before it returns.
 func TestFairQueue_SlowUserLeavesWorkersFree(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
@@ -242,7 +241,8 @@ func TestResult_ReportsStepTime(t *testing.T) {
 	}
 }
 
-// Queries are charged when they have run, so a line of slow ones would be free for minutes.
+// Queries are charged only after they run. Without expiry, a queue of slow queries could run for minutes before any
+// limit applies.
 func TestFairQueue_SkipsExpiredQueries(t *testing.T) {
 	n := newNode(t)
 	var got entity.Result

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// A frozenClock is always at its start.
+// A frozenClock never advances.
 type frozenClock struct{ Clock }
 
 func (frozenClock) Elapsed() time.Duration { return 0 }

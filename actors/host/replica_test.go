@@ -8,14 +8,13 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// panickingListener panics at everything that it is told.
+// panickingListener panics in every callback.
 type panickingListener struct{}
 
 func (panickingListener) Published(*entity.Event) { panic("published") }
 func (panickingListener) Released()               { panic("released") }
 
-// Whoever panics at what they are told harms nobody else: the node answers on, and
-// counts nothing as under way that is not.
+// After a callback panics, the node keeps answering calls, and its count of calls in flight stays correct.
 func TestCallbacks_PanicIsIsolated(t *testing.T) {
 	c := newHostFixture(t, panickingListener{})
 	defer c.stop()
@@ -29,7 +28,7 @@ func TestCallbacks_PanicIsIsolated(t *testing.T) {
 		})
 		heard.Wait()
 	}
-	for range 100 { // More than there are goroutines to lose.
+	for range 100 { // More panics than the host has goroutines.
 		ask(c.call("ann", &DoRequest{CounterId: 1, Acts: []*Act{Say("x")}}), func() { panic("a result") })
 		ask(c.call("ann", &LookRequest{CounterId: 1, Acts: []*Act{Get("a")}}), func() { panic("an answer") })
 		c.Replay(c.caller("ann"), nil, ref, 0, 1, func(entity.Page) { panic("a page") })

@@ -13,7 +13,7 @@ import (
 
 const aDay = 24 * time.Hour
 
-// keepChanges starts the node again with another recovery window.
+// keepChanges restarts the node with a different recovery window.
 func (n *node) keepChanges(life time.Duration) {
 	n.t.Helper()
 	pol := *n.config.Tenants["acme"]
@@ -33,7 +33,7 @@ func TestSweeper_ShorterTTLAppliesToOldData(t *testing.T) {
 	n.tick()
 	n.keepChanges(aDay)
 	n.tick()
-	n.start() // The rest is not forgotten.
+	n.start() // The remaining sweeps must survive a restart.
 	for range counters/sweptPerTick + 2 {
 		n.tick()
 	}
@@ -68,7 +68,7 @@ func TestSweeper_HandlesTTLRevertedDuringSweep(t *testing.T) {
 		n.submit("ann", counter+1, Say("x"), Note(1), Note(1))
 	}
 	n.settle()
-	n.keepChanges(300 * aDay) // A mistake.
+	n.keepChanges(300 * aDay) // The operator sets a long window by mistake.
 	n.tick()
 	n.keepChanges(30 * aDay)
 	for range 40 {
@@ -93,7 +93,7 @@ func TestSweeper_ReportsCountsAndLag(t *testing.T) {
 	n.tick()
 	n.numbers(1, Note(1), Note(1), Note(1), Say("x"))
 	n.pass(aDay + 3*time.Hour)
-	n.Tick() // The sweep begins, and is held up.
+	n.Tick() // The sweep is queued, but does not run yet.
 	if late := n.retentionLag(); late < 2*time.Hour || late > 3*time.Hour {
 		t.Errorf("it is %v late, want two to three hours", late)
 	}

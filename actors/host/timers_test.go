@@ -12,13 +12,13 @@ import (
 	"kith/actors/policy"
 )
 
-// dueTable finds the timers of a shard; by its number in kernel.proto.
+// dueTable is the number, in kernel.proto, of the table that indexes a shard's timers.
 const dueTable = 0x0B
 
-// in is a time from now, in unix milliseconds.
+// in returns the current time plus d, in Unix milliseconds.
 func (n *node) in(d time.Duration) int64 { return n.wall.Add(d).UnixMilli() }
 
-// tick lets a second pass, and the node look what is due.
+// tick advances the clock by a second, and runs the work that is due.
 func (n *node) tick() {
 	n.t.Helper()
 	n.pass(time.Second)
@@ -26,14 +26,14 @@ func (n *node) tick() {
 	n.settle()
 }
 
-// timed runs a program and forgets what was heard of it.
+// timed runs acts on a counter, and clears n.heard.
 func (n *node) timed(counter uint64, acts ...*Act) {
 	n.t.Helper()
 	n.numbers(counter, acts...)
 	n.heard = nil
 }
 
-// said is what was released since the last look, without the flushes.
+// said returns n.heard without the flushes, and clears it.
 func (n *node) said() []string {
 	n.t.Helper()
 	all := slices.DeleteFunc(n.heard, func(h string) bool { return h == "flush" })
@@ -41,15 +41,14 @@ func (n *node) said() []string {
 	return all
 }
 
-// wantPointers checks that the index of timers leads to rows, one for each timer
-// that was set by a feature, and that there are so many.
+// wantPointers checks that the timer index and the timer rows both contain want timers, not counting sweeps.
 func (n *node) wantPointers(what string, want int) {
 	n.t.Helper()
 	got := 0
 	rows := n.store.Rows()
 	for shard := range uint16(entity.Shards) {
 		_, err := entity.DueTimers(rows, shard, n.wall.Add(1000*time.Hour), func(d entity.DueTimer) bool {
-			if d.Method() != "" { // The kernel's own sweep.
+			if d.Method() != "" { // Skip the kernel's sweep timer.
 				got++
 			}
 			return true
@@ -60,7 +59,8 @@ func (n *node) wantPointers(what string, want int) {
 	}
 	set := 0
 	err := rows.Scan(nil, nil, false, func(key, _ []byte) bool {
-		// shard(2) tenant(4) kind(1) id(8) table: 0x0A is a timer, its method first.
+		// The key layout is shard(2) tenant(4) kind(1) id(8) table. Table 0x0A holds timers, whose keys start with the
+		// method.
 		if len(key) > 16 && key[6] != 0 && key[15] == 0x0A && key[16] != 0 {
 			set++
 		}
@@ -119,7 +119,7 @@ func TestTimers_ReadNothingUntilDue(t *testing.T) {
 	}
 }
 
-// snapshotCounter counts how often its store is looked at.
+// snapshotCounter counts the snapshots taken of its store.
 type snapshotCounter struct {
 	Storage
 	snapshots *int
@@ -131,7 +131,7 @@ func (c snapshotCounter) Snapshot() entity.Snapshot {
 }
 
 func TestTimers_FireOnceAfterRestart(t *testing.T) {
-	// Crash after each number of commits on the way.
+	// Crash after 0, 1, 2 and 3 commits.
 	for crash := range 4 {
 		n := newNode(t)
 		n.timed(1, Later("down", n.in(time.Minute), Say("down")), Later("later", n.in(time.Hour), Say("later")))
@@ -141,7 +141,7 @@ func TestTimers_FireOnceAfterRestart(t *testing.T) {
 			n.run()
 			n.commit()
 		}
-		n.run() // Steps whose outcomes are lost with the node.
+		n.run() // The crash discards the outcomes of these Steps.
 		n.start()
 		n.tick()
 		if got := n.texts(1); !slices.Equal(got, []string{"down"}) {
@@ -173,7 +173,7 @@ func TestTimers_FireInTimeOrder(t *testing.T) {
 	var acts []*Act
 	for i := range 40 {
 		want = append(want, fmt.Sprint(i))
-		place := i * 7 % 40 // Set in another order, by keys in a third.
+		place := i * 7 % 40 // Creation order, key order and time order all differ.
 		acts = append(acts, Later(fmt.Sprint("k", place*3%40), n.in(time.Duration(place)*time.Minute), Say(fmt.Sprint(place))))
 	}
 	n.timed(1, acts...)
@@ -200,8 +200,7 @@ func TestTimers_IgnoreSystemClockJump(t *testing.T) {
 	n.want("when it is time", "Said 1 of 1", "flush")
 }
 
-// What a clock that was ahead has timed must not wait for years, and what was timed
-// before goes on waiting.
+// Timers that were set while the clock was years ahead fire when the clock is corrected, instead of years later.
 func TestTimers_RefireAfterClockSetBack(t *testing.T) {
 	n := newNode(t)
 	n.wall = n.wall.AddDate(5, 0, 0)
@@ -214,7 +213,7 @@ func TestTimers_RefireAfterClockSetBack(t *testing.T) {
 	n.want("before somebody says that the clock is right")
 	n.AcceptClock()
 	n.settle()
-	n.start() // What it had begun, it begins again.
+	n.start() // Refiring resumes after a restart.
 	for range 3 {
 		n.tick()
 	}
@@ -226,7 +225,7 @@ func TestTimers_RefireAfterClockSetBack(t *testing.T) {
 	}
 }
 
-// counters returns the numbers of counters of one shard.
+// counters returns the IDs of count counters in the given shard.
 func (n *node) counters(shard uint16, count int) (all []uint64) {
 	for id := uint64(1); len(all) < count; id++ {
 		if entity.Conversation(n.tenant("acme"), id).Shard() == shard {
@@ -416,8 +415,8 @@ func TestTimers_LateOrDuplicateFiresOnce(t *testing.T) {
 	n.wantPointers("when all is over", 0)
 }
 
-// TestTimers_IndexHasEachTimerOnce sets, replaces and cancels
-// timers, in one Step and in many, some of them on their way.
+// TestTimers_IndexHasEachTimerOnce sets, replaces and cancels timers, within one Step and across Steps, including
+// timers that are about to fire.
 func TestTimers_IndexHasEachTimerOnce(t *testing.T) {
 	n := newNode(t)
 	at := n.in(time.Minute)

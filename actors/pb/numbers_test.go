@@ -21,7 +21,7 @@ const golden = "testdata/numbers.golden"
 
 var rewrite = flag.Bool("rewrite", false, "write "+golden+" anew instead of comparing with it")
 
-// contract is what the .proto files declare, in no order.
+// contract holds the declarations of the .proto files, in no particular order.
 type contract struct {
 	tables, events []protoreflect.MessageDescriptor
 	methods        []protoreflect.MethodDescriptor

@@ -21,7 +21,7 @@ func TestValidate_NamesKeyOutOfBounds(t *testing.T) {
 	}}))
 	for _, c := range []struct {
 		change func(*Policy)
-		want   string // the error; empty: it is valid
+		want   string // the expected error; empty if there is none
 	}{
 		{func(*Policy) {}, ""},
 		{func(p *Policy) {
@@ -69,7 +69,7 @@ func TestDeclarations_RejectInvalidKey(t *testing.T) {
 		name         string
 		defaultValue int
 		setting      Setting[int]
-		want         string // in the error
+		want         string // part of the expected error
 	}{
 		{"rows", 5, good, "the policy key rows is declared by actors/feature/a and by actors/feature/b"},
 		{"other", 11, good, "the profile kaliu is not valid: other is 11; it must be from 1 to 10"},

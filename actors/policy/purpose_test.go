@@ -9,7 +9,7 @@ func TestDeclarations_RejectInvalidPurpose(t *testing.T) {
 	good := Purpose{"contacts", 1, "to find people", nil}
 	for _, c := range []struct {
 		purpose Purpose
-		want    string // in the error; empty: there is none
+		want    string // part of the expected error; empty if there is none
 	}{
 		{Purpose{"location", 1, "to find places", nil}, ""},
 		{good, "contacts is declared twice"},

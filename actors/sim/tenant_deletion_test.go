@@ -25,11 +25,11 @@ import (
 )
 
 const (
-	deletedTenant entity.Tenant = 0x6BC3D9FF // The end of each of its key ranges needs a carry.
+	deletedTenant entity.Tenant = 0x6BC3D9FF // Computing the end of this tenant's key ranges needs a carry.
 	busyTenant    entity.Tenant = 0x5AC3D911
 )
 
-// idleTenants have the keys next to those of deletedTenant.
+// idleTenants are the tenants whose keys are adjacent to deletedTenant's keys.
 var idleTenants = []entity.Tenant{deletedTenant - 1, deletedTenant + 1}
 
 // Each seed deletes a tenant under load, and cuts the power during and after every fsync of the store and

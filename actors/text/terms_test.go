@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// This character stands for eighteen. To find out that it takes no accent cost ten times what Phrases.Cost counts.
+// U+FDFA expands to 18 characters. Checking whether it combines with an accent would cost ten times the estimate of
+// Phrases.Cost.
 func TestTerms_LooksUpOnlyComposableCharacters(t *testing.T) {
 	var terms Terms
 	text := strings.Repeat("\ufdfa\u0306각\u11a8ゟﾞ", 100)

@@ -2,7 +2,7 @@ package objects
 
 import "testing"
 
-// NewBucket is S3 with another time after which a request has stalled.
+// NewBucket is like S3, but takes the timeout for stalled requests.
 var NewBucket = newBucket
 
 // OnSync calls f in place of each fsync of a path until the test ends.

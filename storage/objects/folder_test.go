@@ -164,7 +164,7 @@ func TestFolder_MissingRootIsError(t *testing.T) {
 	wantFailures(t, s)
 }
 
-// wantFailures checks that each call fails, and that none says anything about an object.
+// wantFailures checks that every method fails with a store error, and not with ErrNotFound or ErrDamaged.
 func wantFailures(t *testing.T, s objects.Store) (all error) {
 	t.Helper()
 	_, openErr := s.Open(t.Context(), abc, 0, 1)
@@ -213,10 +213,10 @@ func BenchmarkFolder(b *testing.B) {
 	}
 }
 
-// filled returns a store whose objects are links, which are quick to make and fill its folders
-// just as much.
+// filled returns a store whose objects are hard links, which are fast to create and fill directories like ordinary
+// files.
 func filled(b *testing.B, count int, content []byte) objects.Store {
-	const maxLinks = 50_000 // ext4 allows 65,000 to one file.
+	const maxLinks = 50_000 // ext4 allows 65,000 links to one file.
 	s, dir := newFolder(b)
 	var path string
 	for n := range count {

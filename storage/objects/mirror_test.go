@@ -12,7 +12,7 @@ import (
 
 func TestMirror_ReplacesObjectsAcrossDisks(t *testing.T) {
 	froms := []string{t.TempDir()}
-	if dir, err := os.MkdirTemp("/dev/shm", "kith-"); err == nil { // Linux has another file system there.
+	if dir, err := os.MkdirTemp("/dev/shm", "kith-"); err == nil { // On Linux, /dev/shm is a separate file system.
 		defer os.RemoveAll(dir)
 		froms = append(froms, dir)
 	}

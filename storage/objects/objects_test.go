@@ -89,7 +89,7 @@ func TestStore_Conformance(t *testing.T) {
 		"s3": func() (objects.Store, error) {
 			c := server.Config
 			prefixes++
-			c.Prefix = "test/" + strings.Repeat("p", prefixes) // Each begins like all earlier ones.
+			c.Prefix = "test/" + strings.Repeat("p", prefixes) // Each earlier prefix is a prefix of this one.
 			return objects.S3(c)
 		},
 	}
@@ -200,7 +200,7 @@ func listing(t *testing.T, s objects.Store) {
 	if got := list(t, s); len(got) != 0 {
 		t.Errorf("a new store has %v", got)
 	}
-	// They share a folder, and are more than a page of S3.
+	// The objects share a folder, and exceed one page of an S3 listing.
 	path := local(t, []byte("abc"))
 	longAgo := time.Now().Add(-24 * time.Hour)
 	must(t, os.Chtimes(path, longAgo, longAgo))

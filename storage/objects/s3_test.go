@@ -82,7 +82,7 @@ func TestS3_SlowReadersBlockNoWrites(t *testing.T) {
 	put(t, s, name(1), nil)
 	must(t, s.Delete(t.Context(), name(1)))
 	list(t, s)
-	// By now it has not been read for longer than a server may stall.
+	// This reader has now been idle for longer than the stall timeout.
 	if got, err := io.ReadAll(readers[0]); err != nil || !bytes.Equal(got, content) {
 		t.Errorf("the slow reader got %d bytes and %v, want all", len(got), err)
 	}

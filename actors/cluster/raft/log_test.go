@@ -16,7 +16,7 @@ import (
 	"kith/storage/keyring"
 )
 
-// A disk has the store of a log.
+// A disk holds the store of a Raft log.
 type disk struct {
 	t    *testing.T
 	fs   *vfs.MemFS
@@ -47,7 +47,7 @@ func (d *disk) open() *Log {
 	return l
 }
 
-// appending asks for entries of a term, from an index on.
+// appending returns the messages that append entries of the given term, starting at index from.
 func appending(term, from uint64, data ...string) []*pb.Message {
 	m := &pb.Message{Term: &term, Vote: new(uint64(7)), Commit: new(First.Index)}
 	for i, text := range data {
@@ -63,7 +63,7 @@ func (d *disk) filled() *Log {
 	return l
 }
 
-// text returns where a log begins, its entries, and its vote.
+// text formats a log's start, entries and vote.
 func (d *disk) text(l *Log) string {
 	text := fmt.Sprint(l.LastTrimmed())
 	for next := l.LastTrimmed().Index + 1; next <= l.Last().Index; {
@@ -131,7 +131,7 @@ func TestLog_CountsEntryBytes(t *testing.T) {
 	l := d.filled()
 	data := strings.Repeat("x", each-entryBytes)
 	d.must(l.write(appending(2, 2, data, data, data, data)))
-	for _, l := range []*Log{l, d.open()} { // From memory, and from the disk.
+	for _, l := range []*Log{l, d.open()} { // Check the log in memory, and again after reopening it.
 		for most, want := range map[uint64]int{0: 1, 2*each - 1: 1, 2 * each: 2, 9 * each: 4} {
 			if got, err := l.Entries(2, 6, most); len(got) != want {
 				t.Errorf("%d bytes are %d entries (%v), want %d", most, len(got), err, want)

@@ -17,17 +17,18 @@ import (
 	"kith/storage"
 )
 
-// A counterApp is a machine that counts. As a host does, a leader reads the count once, and then proposes the next numbers
-// without waiting. So an entry that is lost, doubled, overtaken or made from an old state shows as a wrong number.
+// A counterApp is a replicated counter. Like a host, its leader reads the count once and then proposes the next numbers
+// without waiting. An entry that is lost, duplicated, reordered or based on stale state therefore shows up as a wrong
+// number.
 type counterApp struct {
 	w       *rafttest.Sim
-	open    bool            // leaders propose
-	authors []int           // of each number that was applied anywhere
-	clerks  int             // so far
-	waiting int             // proposals and reads of running nodes
+	open    bool            // whether leaders may propose
+	authors []int           // the proposer of each number that any node has applied
+	clerks  int             // the number of proposers so far
+	waiting int             // unanswered proposals and reads on running nodes
 	acked   uint64          // the highest number that was acknowledged
-	ackedBy uint64          // the node that has done that
-	leader  *counterMachine // the last one that has begun to lead
+	ackedBy uint64          // the node that acknowledged that number
+	leader  *counterMachine // the most recent leader
 }
 
 // A counterEntry is the data of an entry.
@@ -84,7 +85,7 @@ type counterMachine struct {
 	*counterApp
 	n *rafttest.Node
 	counterState
-	term uint64 // the last one in which it has led
+	term uint64 // the last term in which this node was the leader
 }
 
 func (b *counterMachine) Apply(e raft.Entry) error {
@@ -127,7 +128,7 @@ func (b *counterMachine) changed() {
 	}
 }
 
-// read asks again and again whether the node has everything.
+// read periodically calls ReadIndex, and checks that a confirmed read sees every acknowledged number.
 func (b *counterMachine) read() {
 	b.n.After(b.w.RandDuration(400*time.Millisecond), b.read)
 	if !b.open {
@@ -160,12 +161,13 @@ func (l *counterApp) once() func() {
 	}
 }
 
-// A proposer proposes in one term. It goes on for a while after that, as a goroutine may that has not been told yet.
+// A proposer proposes numbers in one term. It continues briefly after the term ends, like a goroutine that has not
+// noticed yet.
 type proposer struct {
 	*counterMachine
 	author       int
 	term         uint64
-	number, last uint64 // proposed, and acknowledged
+	number, last uint64 // the last numbers proposed and acknowledged
 	lost         int
 }
 
@@ -217,7 +219,7 @@ func newCounterApp(w *rafttest.Sim) *counterApp {
 	return l
 }
 
-// stormFor is how long the faults of one seed go on.
+// stormFor is how long faults are injected for each seed.
 const stormFor = 15 * time.Second
 
 func simulate(w *rafttest.Sim) error {
@@ -279,7 +281,7 @@ func TestMutants(t *testing.T) {
 	detect("empty-member-returns", rafttest.Options{EmptyReturns: true})
 }
 
-// The time is from the leader's power cut until another node acknowledges something.
+// Failover time is measured from the leader's power cut until another node acknowledges a proposal.
 func TestSimulatedRaft_FailoverIsFast(t *testing.T) {
 	const perSeed, wantMedian, wantWorst = 10, 800 * time.Millisecond, 1500 * time.Millisecond
 	var took []time.Duration

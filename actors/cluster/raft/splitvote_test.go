@@ -12,7 +12,7 @@ func (nopMachine) Sync() error       { return nil }
 
 func TestSplitVote_ResolvesBeforeElectionTimeout(t *testing.T) {
 	var sent []*Message
-	members := map[uint64]*Member{} // The third one is off.
+	members := map[uint64]*Member{} // The third member is down.
 	for _, id := range []uint64{1, 2} {
 		m, err := Start(Config{
 			ID: id, Log: newDisk(t).open(), Machine: nopMachine{}, Applied: First, Voters: []uint64{1, 2, 3},
@@ -23,7 +23,7 @@ func TestSplitVote_ResolvesBeforeElectionTimeout(t *testing.T) {
 		}
 		members[id] = m
 	}
-	// The messages of each round are on their way at the same time.
+	// All messages of a round are in flight at the same time.
 	exchange := func() {
 		const rounds = 20
 		for range rounds {

@@ -39,7 +39,7 @@ func TestComments_FoundOnceAtPostPosition(t *testing.T) {
 	}
 	for i, thread := range threads {
 		want = append(want, fmt.Sprint("needle post ", i))
-		for j := range 1 + 20*i { // The last thread is in the index.
+		for j := range 1 + 20*i { // The last thread is long enough to be indexed.
 			want = append(want, fmt.Sprint("needle ", i, j))
 			n.say("bob", thread, 1, want[len(want)-1])
 		}
@@ -82,7 +82,8 @@ func TestComments_FoundOnlyByReaders(t *testing.T) {
 	}
 }
 
-// The comments are hidden by a block, or with their post. There are more than a page looks at.
+// The comments are hidden because their author blocked the reader, or because their post is hidden. There are more of
+// them than one page scans.
 func TestComments_HiddenDoNotAffectPaging(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -179,7 +180,7 @@ func TestComments_TribesSharePageBudget(t *testing.T) {
 			Visibility: pb.Conversation_PUBLIC,
 		}).ConversationId
 		do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
-		for left := 1 + i%2*119; left > 0; left-- { // The quiet ones leave their share to the others.
+		for left := 1 + i%2*119; left > 0; left-- { // Small tribes leave their unused budget to the large ones.
 			n.say(owner, n.discuss(owner, in, "news", pb.Readers_MEMBERS), 1, map[bool]string{true: "needle", false: "hay"}[left == 1 || left == 55])
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"kith/actors/pb"
 )
 
-// effort returns the result of a search, which says what it has read.
+// effort runs a search and returns its Result, which includes the rows and bytes read.
 func (n *node) effort(user string, in uint64, words string) entity.Result {
 	call, _ := n.host.Registry.NewInternalCall(entity.UserCaller(n.tenant, user, "phone"), &pb.SearchWithinRequest{
 		ConversationId: in,
@@ -20,9 +20,10 @@ func (n *node) effort(user string, in uint64, words string) entity.Result {
 	return <-done
 }
 
-// What is read takes time, and from that somebody could guess a hidden word letter by letter.
+// Hidden posts must not affect how much a search reads. Otherwise an attacker could use response times to guess a
+// hidden word letter by letter.
 func TestCost_IndependentOfHiddenPosts(t *testing.T) {
-	for _, later := range []int{0, 40} { // in the log, and in the index
+	for _, later := range []int{0, 40} { // Search the log first, and then the index.
 		n := newNode(t)
 		in := n.tribe("ann", "eve")
 		do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
@@ -53,7 +54,7 @@ func TestCost_IndependentOfHiddenPosts(t *testing.T) {
 func TestCost_SlowQueryTimesOut(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann")
-	n.say("ann", in, 600, "hello") // Not in the index, so all are read.
+	n.say("ann", in, 600, "hello") // These messages are not indexed, so the search reads them all.
 	n.clock.stride.Store(int64(11 * time.Second))
 	defer n.clock.stride.Store(0)
 	if r := n.effort("ann", in, "x"); r.Err == nil || r.Err.Code != entity.Overloaded {
@@ -85,7 +86,8 @@ func BenchmarkTribe(b *testing.B) {
 	}
 }
 
-// Eve's words would fill a row to the brim. If a hidden post has one of them, too, that must not leave more room for the others.
+// Eve posts enough words to fill an index row. The number of her words that fit must not depend on whether a hidden
+// post contains one of them.
 func TestIndex_HiddenPostDoesNotAffectOthers(t *testing.T) {
 	listed := func(secret string) (words int) {
 		n := newNode(t)
@@ -109,7 +111,7 @@ func TestIndex_HiddenPostDoesNotAffectOthers(t *testing.T) {
 }
 
 func TestCost_IndependentOfEditsAfterLeaving(t *testing.T) {
-	for _, later := range []int{0, 40} { // in the log, and in the index
+	for _, later := range []int{0, 40} { // Search the log first, and then the index.
 		n := newNode(t)
 		in := n.group("ann", "eve")
 		seq := n.say("ann", in, 1, "the code is 1234")
@@ -124,7 +126,7 @@ func TestCost_IndependentOfEditsAfterLeaving(t *testing.T) {
 	}
 }
 
-// BenchmarkThreads looks in four tribes, with 150 threads each and 25 comments in each of those, by 200 people.
+// BenchmarkThreads searches four tribes. Each has 150 threads of 25 comments, written by 200 users.
 func BenchmarkThreads(b *testing.B) {
 	n := newNode(b)
 	author := func(i int) string { return fmt.Sprint("author", i%200) }

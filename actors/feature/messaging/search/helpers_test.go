@@ -23,8 +23,8 @@ import (
 	"kith/storage"
 )
 
-// A node is a real host with a store and an index, on a disk that can lose what was not synced. Its index is only written when a
-// test says so.
+// A node is a real host with a store and an index, on a disk that can lose unsynced data. Its index is updated only
+// when the test requests it.
 type node struct {
 	testing.TB
 	policy policy.Policy
@@ -42,13 +42,13 @@ type node struct {
 	atSync atomic.Pointer[func()] // runs before each fsync of the index
 }
 
-// A clock is the machine's, and can skip.
+// A clock is a system clock that tests can advance.
 type clock struct {
 	began   time.Time
 	skipped atomic.Int64
-	stride  atomic.Int64 // is skipped at each look
+	stride  atomic.Int64 // added each time the clock is read
 
-	indexDelay atomic.Int64 // is skipped once, when the index is next read
+	indexDelay atomic.Int64 // added once, at the next read of the index
 }
 
 func (c *clock) Now() time.Time { return c.began.Add(c.Elapsed()) }
@@ -122,7 +122,8 @@ func (n *node) stop() {
 	n.must(n.db.Close())
 }
 
-// cutPower cuts it in the middle of a write to the index, if there is something to write, and starts the node again.
+// cutPower simulates a power cut and restarts the node. If the index has pending work, the power fails during an index
+// write.
 func (n *node) cutPower() {
 	var left *vfs.MemFS
 	cut := sync.OnceFunc(func() { left = n.disk.CrashClone(vfs.CrashCloneCfg{}) })
@@ -135,13 +136,13 @@ func (n *node) cutPower() {
 	n.start(true)
 }
 
-// catchUp writes the index until it has everything.
+// catchUp runs the indexer until the index is up to date.
 func (n *node) catchUp() {
 	for n.host.IndexSome() {
 	}
 }
 
-// slowly lets the index make some commits, each with one piece of work.
+// slowly runs the given number of index commits, with one job in each.
 func (n *node) slowly(commits int) {
 	defer n.clock.indexDelay.Store(0)
 	for range commits {
@@ -169,7 +170,7 @@ func (s slowSnapshot) Get(key []byte) ([]byte, bool, error) {
 	return s.Snapshot.Get(key)
 }
 
-// skip lets time pass, and waits for what is then due.
+// skip advances the clock, and waits for the work that becomes due.
 func (n *node) skip(d time.Duration) {
 	n.clock.skipped.Add(int64(d))
 	for now := n.host.Now(); n.host.FireOverdue(now); {
@@ -214,7 +215,7 @@ func (n *node) group(members ...string) uint64 {
 	return id
 }
 
-// tribe founds a public tribe with one more member.
+// tribe creates a public tribe with an owner and one member.
 func (n *node) tribe(owner, member string) uint64 {
 	id := do[*pb.CreateTribeResponse](n, owner, &pb.CreateTribeRequest{RequestId: "tribe", Name: "Walks", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	do[*pb.JoinResponse](n, member, &pb.JoinRequest{ConversationId: id})
@@ -223,7 +224,7 @@ func (n *node) tribe(owner, member string) uint64 {
 
 func text(s string) *pb.Content { return pb.TextContent(s) }
 
-// say sends a text so many times, and returns the last seq.
+// say sends a text the given number of times, and returns the last seq.
 func (n *node) say(user string, in uint64, times int, s string) (seq uint64) {
 	n.Helper()
 	for range times {
@@ -249,7 +250,7 @@ func (n *node) findAll(user string, in uint64, sought *pb.SearchFilter, limit ui
 	return all, last, pages
 }
 
-// wantFound checks how many messages somebody finds.
+// wantFound checks how many messages a user's search finds.
 func (n *node) wantFound(user, words string, want int) {
 	n.Helper()
 	if found, last, _ := n.findAll(user, 0, &pb.SearchFilter{Words: words}, 50); len(found) != want || last.Unindexed != 0 {
@@ -277,7 +278,7 @@ func rowsOf(n *node, view entity.Reader) (all []entity.Write) {
 	return all
 }
 
-// logHas reports whether the log has a message with a word, whoever may read it.
+// logHas reports whether the message at seq contains word, ignoring read permissions.
 func (n *node) logHas(in, seq uint64, word string) bool {
 	view := n.db.Snapshot()
 	e, err := n.host.Registry.EventAt(view, entity.JournalEntry{Ref: entity.Conversation(n.tenant, in), Seq: seq}, &n.policy)

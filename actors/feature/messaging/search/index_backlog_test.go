@@ -32,7 +32,7 @@ func (n *node) flood(groups int) (all []uint64) {
 	return all
 }
 
-// The clock makes each piece of work take a whole commit of the index, so that commits can be counted.
+// The test clock limits each index commit to one job, so delays can be measured in commits.
 func TestIndex_FloodDoesNotStarveOthers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -66,7 +66,7 @@ func TestIndex_BacklogSurvivesPowerCut(t *testing.T) {
 	n.flood(1)
 	do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: seq})
 	n.slowly(1)
-	n.host.Tick() // The journal is dropped as far as the index has read it.
+	n.host.Tick() // Trims the journal entries that the indexer has read.
 	n.stop()
 	n.disk = n.disk.CrashClone(vfs.CrashCloneCfg{})
 	n.start(true)
@@ -121,7 +121,8 @@ func TestIndex_DropsClearedBlocksWithoutReading(t *testing.T) {
 	in := do[*pb.OpenDirectResponse](n, "ann", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
 	n.say("ann", in, 1, "ebb")
 	n.settle()
-	_, _ = n.try("bob", &pb.SendRequest{ConversationId: in, Content: text("ebb")}) // It accepts a request, if there is one.
+	// Accepts the message request, if any.
+	_, _ = n.try("bob", &pb.SendRequest{ConversationId: in, Content: text("ebb")})
 	n.say("ann", in, 6*256, "ebb")
 	n.catchUp()
 	seq := n.say("ann", in, 1, "ebb")

@@ -72,7 +72,7 @@ func (g *randomWorkload) text() (content *pb.Content, word string) {
 	return text(strings.Join(words, " ")), words[0]
 }
 
-// act does something. Much of it is refused, which changes nothing.
+// act performs a random action. Many actions are refused, and then have no effect.
 func (g *randomWorkload) act() {
 	who := players[g.rng.IntN(len(players))]
 	in := g.groups[min(g.rng.IntN(5), 2)]
@@ -89,7 +89,7 @@ func (g *randomWorkload) act() {
 	case dice < 30:
 		g.host.IndexSome()
 	case dice < 35:
-		g.host.Tick() // It shortens the journal.
+		g.host.Tick() // Trims the journal.
 	case dice < 38:
 		_, _ = g.try("ann", &pb.SetAutoDeleteRequest{ConversationId: in, Seconds: uint32(g.rng.IntN(2)) * 86400})
 	case dice < 40:
@@ -113,7 +113,7 @@ func (g *randomWorkload) act() {
 	}
 }
 
-// history returns the messages that somebody can scroll to in their dialogs.
+// history returns all messages that a user can read in their dialogs.
 func (g *randomWorkload) history(who string) (all []*pb.FoundMessage) {
 	for _, d := range do[*pb.ListDialogsResponse](g.node, who, &pb.ListDialogsRequest{}).Dialogs {
 		for after, more := uint64(0), true; more; {
@@ -196,7 +196,7 @@ func TestIndex_ReportsLagAndHidesDeleted(t *testing.T) {
 	n.wantFound("bob", "secret", 0)
 	n.wantFound("bob", "just now", 1)
 
-	for range 124 { // The more dialogs, the less is read in each log.
+	for range 124 { // With more dialogs, a search reads less of each log.
 		n.group("bob")
 	}
 	n.say("ann", in, 1, "kingfisher")
@@ -277,7 +277,7 @@ func TestIndex_IncrementalEqualsRebuild(t *testing.T) {
 		if i%150 == 100 {
 			do[*pb.RevokeResponse](g.node, "ann", &pb.RevokeRequest{ConversationId: in, Seq: seq - 40})
 		}
-		if i%50 == 49 { // More than may be left out.
+		if i%50 == 49 { // More messages than may stay unindexed.
 			g.catchUp()
 		}
 	}
@@ -285,7 +285,7 @@ func TestIndex_IncrementalEqualsRebuild(t *testing.T) {
 		view := g.index.Snapshot()
 		defer func() { g.must(view.Close()) }()
 		for _, row := range rowsOf(g.node, view) {
-			if row.Key[0] != 0xFF { // That says how far it has come.
+			if row.Key[0] != 0xFF { // Skip the indexer's progress.
 				slices.Sort(row.Val) // The order of the terms does not matter.
 				all = append(all, row)
 			}
@@ -307,7 +307,7 @@ func TestIndex_DropsExpiredBlocks(t *testing.T) {
 	n.skip(24 * time.Hour)
 	n.say("ann", in, 40, "flood")
 	n.catchUp()
-	for n.skip(30 * time.Hour); n.logHas(in, last, "ebb"); { // They expire in pages.
+	for n.skip(30 * time.Hour); n.logHas(in, last, "ebb"); { // Messages expire in batches.
 		n.skip(time.Second)
 	}
 	n.catchUp()
@@ -317,7 +317,7 @@ func TestIndex_DropsExpiredBlocks(t *testing.T) {
 	n.wantFound("ann", "flood", 40)
 }
 
-// Whoever has a word in hundreds of posts that somebody may not read must not change what that person gets.
+// Hundreds of matching posts that a user may not read must not affect that user's results or paging.
 func TestPaging_IgnoresPostsForOthers(t *testing.T) {
 	pages := func(hidden string) string {
 		n := newNode(t)
@@ -343,7 +343,7 @@ func TestPaging_EndsWhereBudgetRunsOut(t *testing.T) {
 		groups = append(groups, n.group("ann"))
 	}
 	slices.Sort(groups)
-	slices.Reverse(groups) // The one that gives up is asked last.
+	slices.Reverse(groups) // The group whose search stops early is asked last.
 	for _, in := range []uint64{groups[1], groups[0]} {
 		n.say("ann", in, 1, "high tide")
 		n.skip(time.Second)
@@ -379,7 +379,7 @@ func TestPaging_CoversAllDialogs(t *testing.T) {
 func TestIndex_DiscardedOnCorruption(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann")
-	for i := range 600 { // Enough for several blocks of a table, so that the start reads another one.
+	for i := range 600 { // Fill several blocks of a table, so that startup reads a different block.
 		n.say("ann", in, 1, fmt.Sprintf("ask %x", sha256.Sum256(fmt.Append(nil, i))))
 	}
 	n.catchUp()
@@ -412,7 +412,7 @@ func TestPaging_SkipsLongTextsOverBudget(t *testing.T) {
 	for range 16 {
 		n.say("eve", n.group("eve", "ann"), 28, strings.Repeat("一", 4000))
 	}
-	many := strings.Repeat("a-", 100) + "a" // Each text counts for each word.
+	many := strings.Repeat("a-", 100) + "a" // Each text is charged once per search word.
 	if _, last, _ := n.findAll("ann", 0, &pb.SearchFilter{Words: many}, 0); last.Unindexed == 0 {
 		t.Error("all texts were read")
 	}
@@ -439,15 +439,15 @@ func TestSearch_FindsMessageWithTooManyTerms(t *testing.T) {
 	n.wantFound("ann", "kestrel", 1)
 }
 
-// Eve fills the limits of a page with posts of a second account, which she may not read either. If these counted, one more post with
-// a word would end the page, and tell her that somebody else's hidden post has it.
+// Hidden posts must not count toward a page's limits. Otherwise Eve could nearly fill a page with hidden posts from her
+// other accounts, and learn from where the page ends whether another user's hidden post contains a word.
 func TestPaging_HiddenPostEndsNoPage(t *testing.T) {
 	n := newNode(t, "step_reads", 2000, "query_asks", 200)
 	in := n.tribe("ann", "eve")
 	n.say("ann", in, 260, "hello")
 	for i := range 700 {
 		who := fmt.Sprint("eve", i%210)
-		_, _ = n.try(who, &pb.JoinRequest{ConversationId: in}) // They may be a member.
+		_, _ = n.try(who, &pb.JoinRequest{ConversationId: in}) // The user may already be a member.
 		do[*pb.SendResponse](n, who, &pb.SendRequest{ConversationId: in, Content: text("pregnant"), Readers: &pb.Readers{Kind: pb.Readers_FRIENDS}})
 	}
 	n.settle()
@@ -460,7 +460,8 @@ func TestPaging_HiddenPostEndsNoPage(t *testing.T) {
 	}
 }
 
-// A block may have megabytes of text that is made to be slow: by a phrase that nearly fits everywhere, or by rare letters.
+// A block can contain megabytes of text that is crafted to be slow to search, with near matches of a phrase or with
+// rare letters.
 func TestPaging_CanEndInsideBlock(t *testing.T) {
 	for words, slow := range map[string]string{
 		strings.Repeat("一", 60) + "二": strings.Repeat("一", 4000),
@@ -477,7 +478,7 @@ func TestPaging_CanEndInsideBlock(t *testing.T) {
 	}
 }
 
-// Each conversation gets some effort, whatever the others have taken. That must not add up without end.
+// Each conversation gets a minimum search budget, however much the others have used. The total must still be bounded.
 func TestPaging_SlowConversationsLoseNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -497,7 +498,7 @@ func TestPaging_IgnoresHiddenPostLength(t *testing.T) {
 	page := func(hidden string) proto.Message {
 		n := newNode(t)
 		in := n.tribe("ann", "eve")
-		for range 200 { // The index does not get them.
+		for range 200 { // These posts are not indexed.
 			do[*pb.SendResponse](n, "ann", &pb.SendRequest{ConversationId: in, Content: text(hidden), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
 		}
 		n.settle()
@@ -509,7 +510,8 @@ func TestPaging_IgnoresHiddenPostLength(t *testing.T) {
 	}
 }
 
-// Otherwise one person could keep the index of all others behind, and with it the words that they have revoked.
+// If edits were expensive to index, one user could delay indexing for all users, including the removal of revoked
+// messages.
 func TestIndex_EditReadsOneMessage(t *testing.T) {
 	n := newNode(t)
 	in := n.group("eve")

@@ -13,7 +13,7 @@ func TestSearch_WordMatching(t *testing.T) {
 	for _, c := range []struct {
 		typed, input string
 		fuzzy        bool
-		want         string // the parts of the text that are marked; empty: it is not found
+		want         string // the highlighted parts of the text; empty if the text does not match
 	}{
 		{typed: "happy", input: "Such happiness!", want: "happiness"},
 		{typed: "studies", input: "I study", want: "study"},
