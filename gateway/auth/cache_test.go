@@ -92,7 +92,7 @@ func TestCache_Concurrent(t *testing.T) {
 	}
 }
 
-// ringOf counts the entries of the ring and checks the links in both directions.
+// ringOf returns the length of the cache's circular LRU list, and checks its links in both directions.
 func ringOf(t *testing.T, c *Cache) (n int) {
 	t.Helper()
 	if c.recent == noEntry {
@@ -150,7 +150,7 @@ func TestCache_LimitsInvalidTokensPerNetworkAndTenant(t *testing.T) {
 	c := NewCache(fx.verifier, DefaultCacheSize)
 	attacker := netip.MustParseAddr("2001:db8:0:1::1")
 	sameSite := netip.MustParseAddr("2001:db8:0:2::1")
-	for i := range 2 * failureRate.Burst { // Valid tokens cost nothing.
+	for i := range 2 * failureRate.Burst { // Valid tokens do not count toward the limit on failures.
 		if _, _, err := c.Verify(sign(t, jwt.SigningMethodHS256, fx.secret, claims("sub", fmt.Sprint("user", i))), attacker); err != nil {
 			t.Fatal(err)
 		}

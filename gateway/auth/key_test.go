@@ -24,7 +24,7 @@ import (
 func TestOwnKey_CreatedOnceAndPrivate(t *testing.T) {
 	path := OwnKeyPath(t.TempDir(), "demo")
 	var all sync.WaitGroup
-	for range 4 { // Like a server and three commands that start at the same time.
+	for range 4 { // Simulate a server and three CLI commands that start at the same time.
 		all.Go(func() {
 			if err := MakeOwnKey(nil, path); err != nil {
 				t.Error(err)

@@ -9,8 +9,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// alphaWith returns the tenant alpha with only those of its keys that have the given
-// indexes.
+// alphaWith returns a copy of the tenant alpha that has only the keys at the given indexes.
 func (fx *fixture) alphaWith(keys ...int) Tenant {
 	t := *fx.tenants["alpha"]
 	all := t.Keys

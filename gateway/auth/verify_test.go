@@ -34,7 +34,7 @@ type fixture struct {
 	verifier *Verifier
 	policy   policy.Policy
 
-	alpha, beta, named ed25519.PrivateKey // named: alpha's, with the key id "rotated"
+	alpha, beta, named ed25519.PrivateKey // named is alpha's key with the ID "rotated"
 	secret             []byte             // alpha's, for HS256
 	rsa                *rsa.PrivateKey    // beta's, key id "r"
 	ec                 *ecdsa.PrivateKey  // beta's, key id "e"
@@ -134,13 +134,13 @@ func (fx *fixture) good(t testing.TB, changes ...any) string {
 	return sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims(changes...))
 }
 
-// If only the year is known, the person counts as being as young as possible.
+// A birth date that has only a year is treated as December 31, which gives the youngest possible age.
 func TestVerify_BirthDate(t *testing.T) {
 	fx := newFixture(t)
 	c := NewCache(fx.verifier, 8)
 	for date, want := range map[any]uint32{nil: 0, "": 0, "2001-05-31": 20010531, "2001": 20011231, "0000-05-31": 0, "0000": 0} {
 		token := fx.good(t, "birthdate", date)
-		for range 2 { // The second time from the cache.
+		for range 2 { // The second result comes from the cache.
 			if _, lease, err := c.Verify(token, netip.Addr{}); err != nil || lease.Born != want {
 				t.Errorf("%q: %d, %v, want %d", date, lease.Born, err, want)
 			}
@@ -174,7 +174,7 @@ func TestVerify_PhoneNumber(t *testing.T) {
 		{4915112345678, true, 0},
 	} {
 		token := fx.good(t, "phone_number", test.number, "phone_number_verified", test.verified)
-		for range 2 { // The second time from the cache.
+		for range 2 { // The second result comes from the cache.
 			if _, lease, err := c.Verify(token, netip.Addr{}); err != nil || lease.Phone != test.want {
 				t.Errorf("%v, verified %v: %d, %v, want %d", test.number, test.verified, lease.Phone, err, test.want)
 			}
@@ -292,7 +292,7 @@ func raw(header, payload, signature string) string {
 	return e([]byte(header)) + "." + e([]byte(payload)) + "." + e([]byte(signature))
 }
 
-// badTokens returns invalid tokens. The keys of the map describe what is wrong with them.
+// badTokens returns invalid tokens, keyed by a description of the defect.
 func badTokens(t testing.TB, fx *fixture) map[string]string {
 	body := func(c jwt.MapClaims) string {
 		b, err := json.Marshal(c)

@@ -10,12 +10,10 @@ import (
 	"kith/gateway/certs"
 )
 
-// nowhere is an ACME server that does not answer. The tests with a real one are in
-// test/clients.
+// nowhere is the URL of an unreachable ACME server. The tests with a real ACME server are in test/clients.
 const nowhere = "https://127.0.0.1:1/directory"
 
-// A health check accepts any certificate. It must succeed while the server waits for its
-// first one.
+// Health checks accept any certificate, so they must succeed while the server waits for its first ACME certificate.
 func TestDomains_ReachableBeforeFirstCertificate(t *testing.T) {
 	log := &logBuffer{}
 	s, err := certs.New(certs.Config{Domains: []string{"a.example"}, ACMEDirectory: nowhere}, certs.Deps{Dir: t.TempDir(), Log: log.logger()})
@@ -62,8 +60,8 @@ func TestDomains_ReuseCertificateAfterRestart(t *testing.T) {
 	}
 }
 
-// When the configuration changes from files to domains, the certificate from the files stays
-// in use until the first one is issued; and the other way round.
+// When the configuration switches between certificate files and ACME domains, the server keeps its current certificate
+// until the new source provides one.
 func TestDomains_KeepCertificateWhenSourceChanges(t *testing.T) {
 	files := newFiles(t)
 	goodPair(t, "a.example").write(t, files)

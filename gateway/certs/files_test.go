@@ -14,8 +14,7 @@ import (
 	"kith/gateway/certs"
 )
 
-// A new certificate in the files is used without a restart. An invalid one is not, and
-// the log says why.
+// The server loads changed certificate files without a restart. It rejects an invalid certificate and logs the reason.
 func TestFiles_ReloadOnChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files := newFiles(t)
@@ -103,7 +102,7 @@ func TestFiles_IgnorePartialWrites(t *testing.T) {
 	})
 }
 
-// After a restart with an expired certificate the server still runs, as it did before.
+// The server must be able to restart even if its certificate has expired.
 func TestFiles_UseExpiredAsLastResort(t *testing.T) {
 	files := newFiles(t)
 	log := &logBuffer{}
@@ -166,8 +165,7 @@ func TestFiles_WarnOfMissingIssuer(t *testing.T) {
 	}
 }
 
-// Reload reads other files at once, and reads them again later if they do not exist
-// yet.
+// Reload switches to new certificate paths immediately. If the files do not exist yet, the next Reload tries again.
 func TestFiles_ReloadNewPaths(t *testing.T) {
 	files, other := newFiles(t), newFiles(t)
 	goodPair(t, "first.example").write(t, files)

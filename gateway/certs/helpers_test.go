@@ -61,7 +61,7 @@ func goodPair(t *testing.T, name string) pair {
 	return newPair(t, name, newKey(t), time.Now().Add(90*24*time.Hour))
 }
 
-// newFiles names files in a folder of the test. They do not exist yet.
+// newFiles returns a Config with paths in a temporary directory. It does not create the files.
 func newFiles(t *testing.T) certs.Config {
 	dir := t.TempDir()
 	return certs.Config{Cert: filepath.Join(dir, "cert.pem"), Key: filepath.Join(dir, "key.pem")}
@@ -85,7 +85,7 @@ func (l *logBuffer) Write(b []byte) (int, error) {
 	return l.text.Write(b)
 }
 
-// take returns what was logged since the last call.
+// take returns the text logged since the last call.
 func (l *logBuffer) take() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

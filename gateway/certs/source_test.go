@@ -40,14 +40,14 @@ func serve(t *testing.T, config *tls.Config) net.Addr {
 	return l.Addr()
 }
 
-// handshake connects to a server and returns what the client sees.
+// handshake connects to a server and returns the client's TLS state.
 func handshake(addr net.Addr, client *tls.Config) (tls.ConnectionState, error) {
 	c, err := tls.Dial("tcp", addr.String(), client)
 	if err != nil {
 		return tls.ConnectionState{}, err
 	}
 	defer func() { _ = c.Close() }()         // The server may have closed it first.
-	_, err = io.ReadFull(c, make([]byte, 1)) // Session tickets of TLS 1.3 arrive with it.
+	_, err = io.ReadFull(c, make([]byte, 1)) // This read also receives the TLS 1.3 session tickets.
 	return c.ConnectionState(), err
 }
 
@@ -121,7 +121,7 @@ func TestSource_TicketsOutliveCertificate(t *testing.T) {
 func TestSource_NoTLSWithoutCertificate(t *testing.T) {
 	s, err := certs.New(certs.Config{}, certs.Deps{})
 	must(t, err)
-	s.Run(t.Context()) // It has nothing to do.
+	s.Run(t.Context()) // Run returns immediately when TLS is off.
 	if s.Config() != nil || s.Warning() != nil {
 		t.Errorf("config = %v, warning = %v", s.Config(), s.Warning())
 	}

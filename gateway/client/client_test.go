@@ -16,7 +16,7 @@ import (
 	"kith/sdk/go/transport"
 )
 
-// After an *Error the caller may rely on the server having done nothing.
+// An *Error guarantees that the call had no effect, so an unknown outcome must have another error type.
 func TestCall_UnknownOutcomeIsNotARefusal(t *testing.T) {
 	for code, refused := range map[string]bool{"overloaded": true, "unknown": false} {
 		var e *Error

@@ -13,7 +13,7 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// issued returns a request with a token that ann's phone got a while ago.
+// issued returns a request from ann's phone, with a token whose issue time is backdated by ago.
 func (fx *fixture) issued(tb testing.TB, method, body string, ago time.Duration) *http.Request {
 	tb.Helper()
 	now := time.Now()
@@ -28,8 +28,8 @@ func (fx *fixture) issued(tb testing.TB, method, body string, ago time.Duration)
 	return r
 }
 
-// A cached registration is valid for tokens that are not older than the oldest accepted
-// one, until a device of the user is signed out.
+// The server caches a device's registration. It calls Devices.Connect again only if the token is older than all tokens
+// accepted so far, or if one of the user's devices was signed out.
 func TestRegistration_IsRepeated(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
@@ -79,7 +79,7 @@ func TestRegistration_RepeatedForNewBirthDate(t *testing.T) {
 	}
 }
 
-// What a tenant requires can depend on the time.
+// A cached registration must expire, because a tenant's requirements can depend on the time.
 func TestRegistration_ExpiresAfterHour(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
@@ -94,8 +94,7 @@ func TestRegistration_ExpiresAfterHour(t *testing.T) {
 	}
 }
 
-// If the device is signed out during a call, it gets the result of a command, but not that of a
-// query.
+// A device that is signed out during a call still receives a command's result, but not a query's result.
 func TestSignOut_DuringQueryHidesResult(t *testing.T) {
 	t.Parallel()
 	for _, code := range []entity.Code{entity.Unauthorized, entity.Expired} {
@@ -117,7 +116,7 @@ func TestSignOut_DuringQueryHidesResult(t *testing.T) {
 	}
 }
 
-// Somebody who does not meet a requirement can only find out what it is, meet it, and use their
+// A user who does not meet a tenant's requirement can only look up the requirement, meet it, and exercise their privacy
 // rights.
 func TestAuth_RestrictedUserHasFewMethods(t *testing.T) {
 	t.Parallel()
@@ -134,13 +133,14 @@ func TestAuth_RestrictedUserHasFewMethods(t *testing.T) {
 			t.Errorf("%s: %d %s", method, resp.StatusCode, body)
 		}
 	}
-	born.refuse.Store(nil) // They have said it.
+	born.refuse.Store(nil) // The user has now provided a birth date.
 	if resp, body := do(t, fx.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 		t.Errorf("Messages.Send: %d %s", resp.StatusCode, body)
 	}
 }
 
-// A thief sends requests all the time, and a user has one limit for all devices.
+// All of a user's devices share one rate limit. The user must be able to sign out a stolen device even if that device
+// exhausts the limit.
 func TestSignOut_WorksWhenRateLimited(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
@@ -170,7 +170,7 @@ func TestSignOut_WorksWhenRateLimited(t *testing.T) {
 	}
 }
 
-// The phone has signed in again, and a thief has its old token.
+// A thief's requests with a phone's revoked token must not use up the phone's rate limit after it signs in again.
 func TestRateLimit_RevokedTokenHasOwnBucket(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)

@@ -13,8 +13,8 @@ import (
 	"kith/actors/pb"
 )
 
-// BenchmarkQuery measures one query in the handler, from bytes to bytes, without a socket
-// and with a Submitter that answers at once.
+// BenchmarkQuery measures the handling of one query, from request bytes to response bytes. It uses no socket, and the
+// Submitter replies immediately.
 func BenchmarkQuery(b *testing.B) {
 	fx := prepare(b, nil)
 	fx.server.submitter = staticSubmitter{&pb.HistoryResponse{MoreBefore: true}}

@@ -84,7 +84,7 @@ func TestCall_EmptyBody(t *testing.T) {
 	r := fx.request(t, "Messages.History", "")
 	r.Header.Del("Content-Type")
 	resp, body := do(t, r)
-	// The request was accepted: the registry requires a conversation id.
+	// An error about the missing conversation_id shows that the request got as far as validation.
 	p := wantProblem(t, resp, body, http.StatusBadRequest, "invalid")
 	if !strings.Contains(p.Detail, "conversation_id") {
 		t.Errorf("detail = %q, want it to name conversation_id", p.Detail)
@@ -119,7 +119,7 @@ func TestCall_InvalidHTTP(t *testing.T) {
 		change func(*http.Request)
 		status int
 		code   string
-		detail string // a part of it
+		detail string // a substring of the problem's detail
 	}{
 		{"no such path", func(r *http.Request) { r.URL.Path = "/v2/Messages.Send" }, 404, "unsupported", "GET /v1/"},
 		{"no such method", func(r *http.Request) { r.URL.Path = "/v1/Messages.Sing" }, 404, "unsupported", "GET /v1/"},
@@ -262,7 +262,7 @@ func TestRegistration_IsCached(t *testing.T) {
 // refusingSubmitter is a Submitter that can refuse Devices.Connect.
 type refusingSubmitter struct {
 	*fakeNode
-	refuse atomic.Pointer[entity.Error] // nil: it accepts
+	refuse atomic.Pointer[entity.Error] // if nil, Devices.Connect succeeds
 }
 
 func (s *refusingSubmitter) Submit(c *entity.Call, done func(entity.Result)) {
@@ -288,7 +288,7 @@ func TestRegistration_RefusalIsNotCached(t *testing.T) {
 	if p.Detail != "new devices are not accepted" || len(fx.node.asked("Messages.Send")) != 0 {
 		t.Errorf("detail = %q and %d sends, want the refusal and none", p.Detail, len(fx.node.asked("Messages.Send")))
 	}
-	// Whatever the result of the registration is, the request itself has not begun.
+	// Even if the registration's outcome is unknown, the request itself has not run, so the client can safely retry.
 	s.refuse.Store(&entity.Error{Code: entity.Unknown, Msg: "there was no answer in time"})
 	resp, body = do(t, fx.request(t, "Messages.Send", hello))
 	wantProblem(t, resp, body, http.StatusServiceUnavailable, "overloaded")
@@ -308,7 +308,7 @@ func TestCall_TimeoutIsUnknownOutcome(t *testing.T) {
 	if !strings.Contains(p.Detail, "may have taken effect") {
 		t.Errorf("detail = %q, want it to say that the outcome is unknown", p.Detail)
 	}
-	(<-late)(entity.Result{Reply: &pb.SendResponse{Seq: 9}}) // Must not block, although nobody waits for it.
+	(<-late)(entity.Result{Reply: &pb.SendResponse{Seq: 9}}) // A late result must not block.
 	resp, body = do(t, fx.request(t, "Messages.History", `{"conversation_id":5}`))
 	wantProblem(t, resp, body, http.StatusServiceUnavailable, "overloaded") // A query changes nothing, so its outcome is not unknown.
 	(<-late)(entity.Result{Reply: &pb.HistoryResponse{}})
@@ -348,11 +348,11 @@ func TestPanic_FailsOneRequest(t *testing.T) {
 	}
 }
 
-// Code around the handlers may panic too, which would end the process.
+// A panic outside the handlers must be recovered too, or it would crash the process.
 func TestPanic_OutsideHandlerClosesOneConnection(t *testing.T) {
 	t.Parallel()
 	fx := prepare(t, nil)
-	fx.server.notFound = nil // The code that counts and logs requests uses it.
+	fx.server.notFound = nil // This makes the code that counts and logs requests panic.
 	for name, serve := range map[string]func(*fasthttp.RequestCtx){
 		"a request":           fx.server.serve,
 		"a malformed request": func(ctx *fasthttp.RequestCtx) { fx.server.serveMalformed(ctx, io.ErrUnexpectedEOF) },

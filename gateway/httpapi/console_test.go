@@ -11,7 +11,7 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// A consoleUser is a browser at some address.
+// consoleUser simulates a browser that uses the console from one IP address.
 type consoleUser struct {
 	*consoleSessions
 	from, cookie, half string
@@ -86,6 +86,6 @@ func TestConsole_LinkSignsInOneLocalBrowser(t *testing.T) {
 	ps.serve(ann.request(http.MethodDelete, ann.half))
 	want("after signing out", ann, false)
 	want("another browser", other, true)
-	_, _ = ps.issue("root", ConsoleRequest{SignOut: true}) // It never fails.
+	_, _ = ps.issue("root", ConsoleRequest{SignOut: true}) // Signing out cannot fail.
 	want("after everybody was signed out", other, false)
 }

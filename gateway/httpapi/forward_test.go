@@ -30,7 +30,7 @@ func startForwarder(t *testing.T, cfg Config, node http.HandlerFunc) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	go func() { _ = f.Serve(ln) }() // It ends with Shutdown.
+	go func() { _ = f.Serve(ln) }() // Serve returns after Shutdown.
 	t.Cleanup(func() { f.Shutdown(t.Context()) })
 	return ln.Addr().String()
 }
@@ -43,7 +43,7 @@ func sendRaw(t *testing.T, addr, text string) *bufio.Reader {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // If this fails, so does the write.
+	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // The write below reports a broken connection.
 	if _, err := io.WriteString(conn, text); err != nil {
 		t.Fatal(err)
 	}

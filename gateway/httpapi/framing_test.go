@@ -39,7 +39,7 @@ func (fx *fixture) dial(tb testing.TB) net.Conn {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	tb.Cleanup(func() { _ = c.Close() }) // It may be closed already.
+	tb.Cleanup(func() { _ = c.Close() }) // The connection may already be closed.
 	return c
 }
 
@@ -62,8 +62,8 @@ func statuses(tb testing.TB, stream string) (all []int) {
 	}
 }
 
-// smuggled is a second request in the body of the first. A server reads it if it computes
-// another length of the body than the proxy in front of it.
+// smuggled is a second request hidden in the body of the first. A server would run it if the server and its proxy
+// disagreed about the body's length.
 const smuggled = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
 
 func TestFraming_PreventsSmuggling(t *testing.T) {
@@ -151,7 +151,7 @@ func FuzzHeaderFault(f *testing.F) {
 		f.Add("HTTP/1.1", seed)
 	}
 	f.Fuzz(func(t *testing.T, protocol, raw string) {
-		raw, _, _ = strings.Cut(raw, "\r\n\r\n") // Like fasthttp; the rest is the body.
+		raw, _, _ = strings.Cut(raw, "\r\n\r\n") // As in fasthttp, the header ends at the first empty line.
 		raw += "\r\n\r\n"
 		if headerFault([]byte(protocol), []byte(raw)) != "" {
 			return
@@ -258,7 +258,7 @@ func (s *stalledConn) Read(b []byte) (int, error) {
 	return 0, &net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}
 }
 
-// presetListener returns a given connection before those that it accepts.
+// presetListener returns a prepared connection first, and then accepts real connections.
 type presetListener struct {
 	net.Listener
 	first chan net.Conn

@@ -39,11 +39,11 @@ func registry(tb testing.TB) *entity.Registry {
 	return r
 }
 
-// fakeNode is a Submitter in memory. It records its calls and answers as the test says.
+// fakeNode is an in-memory Submitter that records its calls. Tests can configure its replies.
 type fakeNode struct {
 	mu     sync.Mutex // guards the fields below
 	calls  []*entity.Call
-	answer func(c *entity.Call, done func(entity.Result)) // nil: ordinary
+	answer func(c *entity.Call, done func(entity.Result)) // if nil, the function ordinary replies
 }
 
 func (n *fakeNode) Submit(c *entity.Call, done func(entity.Result)) {
@@ -57,7 +57,7 @@ func (n *fakeNode) Submit(c *entity.Call, done func(entity.Result)) {
 	answer(c, done)
 }
 
-// ordinary answers from another goroutine, like a host.
+// ordinary is fakeNode's default handler. Like a real host, it replies from another goroutine.
 func ordinary(c *entity.Call, done func(entity.Result)) {
 	go func() {
 		switch req := c.Req.(type) {
@@ -101,10 +101,10 @@ type fixture struct {
 	addr     string
 	node     *fakeNode
 	metrics  *prometheus.Registry
-	requests *ratelimit.Requests // another transport would share them
+	requests *ratelimit.Requests // the rate limiter that all transports share
 	log      *syncBuffer
 	key      ed25519.PrivateKey
-	served   chan error // what Serve returned
+	served   chan error // receives Serve's result
 	signOuts atomic.Uint32
 
 	mu     sync.Mutex // guards the fields below
@@ -151,7 +151,7 @@ func (fx *fixture) listen(tb testing.TB, ln net.Listener) {
 	tb.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 		defer cancel()
-		_ = fx.server.Shutdown(ctx) // Connections of the test may be left.
+		_ = fx.server.Shutdown(ctx) // Shutdown times out if the test left connections open.
 		if err := <-fx.served; err != nil {
 			tb.Errorf("Serve = %v, want nil", err)
 		}
@@ -209,7 +209,7 @@ func (fx *fixture) now() time.Time {
 	return fx.clock
 }
 
-// token returns a token for a user on their phone.
+// token returns a token for a user's device.
 func (fx *fixture) token(tb testing.TB, tenant, user, device string) string {
 	tb.Helper()
 	now := time.Now().Unix()

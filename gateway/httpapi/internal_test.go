@@ -22,7 +22,7 @@ func startInternal(tb testing.TB, log *syncBuffer, checks ...Check) string {
 	return serveInternal(tb, InternalDeps{Checks: checks, Log: slog.New(slog.NewTextHandler(log, nil))})
 }
 
-// serveInternal does the same with the given dependencies.
+// serveInternal is like startInternal, but uses the given dependencies.
 func serveInternal(tb testing.TB, deps InternalDeps) string {
 	tb.Helper()
 	metrics := prometheus.NewRegistry()
@@ -60,7 +60,7 @@ func serveInternal(tb testing.TB, deps InternalDeps) string {
 	return "http://" + ln.Addr().String()
 }
 
-// ask sends a request without a body, like a command of the operator.
+// ask sends a request without a body through the operator's HTTP client.
 func ask(tb testing.TB, method, url string) (*http.Response, string) {
 	tb.Helper()
 	r, err := http.NewRequest(method, url, nil)

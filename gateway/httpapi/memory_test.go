@@ -61,7 +61,7 @@ func (c *watchedConn) tell() { c.once.Do(func() { c.taken <- struct{}{} }) }
 // memoryInUse returns how much memory is in use, without garbage.
 func memoryInUse() int {
 	runtime.GC()
-	runtime.GC() // The first one does not free the pools.
+	runtime.GC() // Emptying a sync.Pool takes two collections.
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int(m.HeapAlloc + m.StackInuse)
@@ -74,7 +74,8 @@ const maxConnMemory = (64 + 24) << 10
 func TestMemory_BoundedByReceivedBytes(t *testing.T) {
 	const conns = 200
 	const head = "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\n"
-	large := hello + strings.Repeat(" ", 65_000-len(hello)) // The test's node stores its requests.
+	// Pad with whitespace, because fakeNode retains decoded requests.
+	large := hello + strings.Repeat(" ", 65_000-len(hello))
 	cases := []struct{ name, sent string }{
 		{"half a header", head + "Content-Length: 65000\r\n"},
 		{"a header that announces a body", head + "Content-Length: 65000\r\n\r\n"},
@@ -114,7 +115,7 @@ func TestMemory_BoundedByReceivedBytes(t *testing.T) {
 }
 
 func TestMemory_UnreadResponsesShareLimit(t *testing.T) {
-	const conns, each = 40, 8 << 20 // More than the kernel takes.
+	const conns, each = 40, 8 << 20 // Each response is larger than the kernel's socket buffers.
 	fx := start(t, nil)
 	long := &pb.HistoryResponse{}
 	long.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, 999, protowire.BytesType), make([]byte, each)))
@@ -154,7 +155,7 @@ func TestMemory_IncompleteBodiesShareLimit(t *testing.T) {
 	sent := fmt.Sprintf("POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s",
 		fx.token(t, "one", "ann", "phone"), bodyBytes, strings.Repeat(" ", bodyBytes-1))
 	first := fx.dial(t)
-	_, _ = io.WriteString(first, sent) // It may be cut off at any time.
+	_, _ = io.WriteString(first, sent) // The server may close the connection at any time.
 	for range conns {
 		_, _ = io.WriteString(fx.dial(t), sent)
 	}
@@ -187,7 +188,7 @@ func TestMemory_BodyStaysWithinLimit(t *testing.T) {
 	}
 	fx.listen(t, ln)
 	r := fx.request(t, "Messages.Send", strings.Repeat("x", 65_500))
-	r.ContentLength = -1 // The server has to expect more.
+	r.ContentLength = -1 // Without a length, the server must grow its buffer as it reads.
 	do(t, r)
 	if got := <-size; got > 65<<10 {
 		t.Errorf("its buffer has %d bytes, want about 64 KiB", got)

@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// While the server is down, every account of the machine can listen at its port.
+// While the server is down, any local user can listen on its port, so the operator's client must not trust the port.
 func TestOperatorClient_DoesNotTrustPort(t *testing.T) {
 	sockets := []string{""}
 	if os.Getuid() == 0 {
@@ -40,7 +40,8 @@ func TestOperatorClient_DoesNotTrustPort(t *testing.T) {
 	}
 }
 
-// socketOfNobody returns a socket at which another user agrees to everything, in a folder of theirs.
+// socketOfNobody returns the path of a Unix socket on which the system user "nobody" accepts all requests. That user
+// also owns the socket's directory.
 func socketOfNobody(t *testing.T) string {
 	const nobody = 65534
 	path := filepath.Join(t.TempDir(), "s")
@@ -49,9 +50,11 @@ func socketOfNobody(t *testing.T) string {
 		t.Fatal(err)
 	}
 	listens := make(chan error)
-	go func() { // The kernel notes the user of the thread that listens. The thread ends with the goroutine.
+	// The kernel records the user ID of the thread that calls listen. The locked thread exits with the goroutine.
+	go func() {
 		runtime.LockOSThread()
-		_, _, _ = syscall.RawSyscall(syscall.SYS_SETRESUID, nobody, nobody, nobody) // If it fails, so does the test.
+		// An error here makes the test fail later.
+		_, _, _ = syscall.RawSyscall(syscall.SYS_SETRESUID, nobody, nobody, nobody)
 		listens <- syscall.Listen(fd, 1)
 	}()
 	file := os.NewFile(uintptr(fd), path)

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// internalPages has one page of each type, and who may read it at the TCP address.
+// internalPages lists one page of each type, with the clients that may read it over TCP.
 var internalPages = []struct{ verb, path, who string }{
 	{"GET", "/healthz", "all"},
 	{"GET", "/readyz", "all"},
@@ -51,7 +51,7 @@ func TestOperator_NeedsSocketOrToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	url := serveInternal(t, InternalDeps{Log: slog.New(slog.DiscardHandler), MetricsTokenFile: file})
-	closed := startInternal(t, &syncBuffer{}) // There is no token.
+	closed := startInternal(t, &syncBuffer{}) // This server has no metrics token.
 	for _, p := range internalPages {
 		for _, c := range []struct {
 			who, url, token string
@@ -116,10 +116,11 @@ func TestOperator_SocketChecksUser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // It is for temporary files.
+	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // Removing temporary files is best effort.
 	socket := filepath.Join(dir, "operator.sock")
 	serveInternal(t, InternalDeps{Log: slog.New(slog.DiscardHandler), Socket: socket})
-	for _, path := range []string{dir, socket} { // So that only the user id from the kernel protects the socket.
+	// Open the file permissions, so that only the check of the peer's user ID protects the socket.
+	for _, path := range []string{dir, socket} {
 		if err := os.Chmod(path, 0o777); err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +137,7 @@ func TestOperator_SocketChecksUser(t *testing.T) {
 }
 
 func TestOperator_ReplacesStaleSocket(t *testing.T) {
-	// Longer than the address of a socket may be.
+	// This path exceeds the maximum length of a Unix socket address.
 	dir := filepath.Join(t.TempDir(), strings.Repeat("d", 120))
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -149,7 +150,8 @@ func TestOperator_ReplacesStaleSocket(t *testing.T) {
 	if _, err := ListenOperator(path); err == nil || !strings.Contains(err.Error(), "another server is listening") {
 		t.Errorf("a second server: %v", err)
 	}
-	if err := first.(operatorSocket).UnixListener.Close(); err != nil { // As after a kill: the file stays.
+	// Leave the socket file behind, as a killed process does.
+	if err := first.(operatorSocket).UnixListener.Close(); err != nil {
 		t.Fatal(err)
 	}
 	again, err := ListenOperator(path)

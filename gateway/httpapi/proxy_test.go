@@ -20,7 +20,7 @@ func (fx *fixture) passOn(t *testing.T, client string) net.Conn {
 	r := fx.request(t, "Messages.Send", hello)
 	r.Header["X-Forwarded-For"] = []string{"198.51.100.7", client + ", 127.0.0.1"}
 	if err := r.Write(c); err != nil {
-		t.Logf("write: %v", err) // It was refused already.
+		t.Logf("write: %v", err) // The server has already refused the connection.
 	}
 	return c
 }

@@ -86,7 +86,7 @@ func TestListener_EvictsIdleConnection(t *testing.T) {
 	get(t, second, "")
 	get(t, fx.dial(t), "")
 	if _, err := io.ReadAll(first); err != nil {
-		t.Logf("the first was reset: %v", err) // This is an end of the connection, too.
+		t.Logf("the first was reset: %v", err) // A reset also counts as closing the connection.
 	}
 	get(t, second, "")
 	if got := fx.counted(t, "kith_http_displaced_total", ""); got != 1 {
@@ -101,12 +101,12 @@ func TestListener_KeepsBusyConnection(t *testing.T) {
 	t.Parallel()
 	fx := start(t, twoConnections)
 	asked := fx.blockCalls()
-	fx.server.busy.SetCapacity(100) // Downloads can occupy the connections that requests leave.
+	fx.server.busy.SetCapacity(100) // Let busy requests occupy all connections, as downloads can.
 	first := send(fx.request(t, "Messages.Send", hello))
 	second := send(fx.request(t, "Messages.Send", hello))
 	done := []func(entity.Result){<-asked, <-asked}
 	if _, err := io.ReadAll(fx.dial(t)); err != nil {
-		t.Logf("the third was reset: %v", err) // This is an end of the connection, too.
+		t.Logf("the third was reset: %v", err) // A reset also counts as closing the connection.
 	}
 	if got := fx.counted(t, "kith_http_connections_refused_total", ""); got != 1 {
 		t.Errorf("kith_http_connections_refused_total = %v, want 1", got)
@@ -119,7 +119,7 @@ func TestListener_KeepsBusyConnection(t *testing.T) {
 			t.Errorf("the answer is %+v, want 200", resp)
 		}
 	}
-	get(t, fx.dial(t), "") // There is room again.
+	get(t, fx.dial(t), "") // The listener accepts connections again.
 }
 
 func TestListener_EvictsIncompleteBody(t *testing.T) {
@@ -149,7 +149,7 @@ func TestListener_IdleConnectionsDoNotBlockCalls(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Cleanup(func() { _ = c.Close() }) // It may be closed by now.
+			t.Cleanup(func() { _ = c.Close() }) // The connection may already be closed.
 		}
 	}
 	flood()
@@ -208,8 +208,9 @@ func TestRateLimit_SharedWithWebSockets(t *testing.T) {
 	ratelimit.RequestBurst.Set(&fx.policy, 2)
 	policy := fx.policy
 	fx.mu.Unlock()
-	ann := ratelimit.User{Tenant: 1, Number: entity.UserNumber(1, "ann")}.ForMethod(&entity.Method{}) // a command
-	for range 2 {                                                                                     // Over a socket.
+	// ann's bucket for commands
+	ann := ratelimit.User{Tenant: 1, Number: entity.UserNumber(1, "ann")}.ForMethod(&entity.Method{})
+	for range 2 { // Simulate two requests over a WebSocket.
 		if wait := fx.requests.Take(ann, &policy, fx.now()); wait != 0 {
 			t.Fatalf("wait = %v, want none", wait)
 		}

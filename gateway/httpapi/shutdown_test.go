@@ -47,12 +47,12 @@ func TestShutdown_FinishesRequests(t *testing.T) {
 	done := <-asked
 	ended := make(chan error, 1)
 	go func() { ended <- fx.server.Shutdown(context.Background()) }()
-	for { // Until no connection is accepted any more.
+	for { // Wait until the server stops accepting connections.
 		c, err := net.Dial("tcp", fx.addr)
 		if err != nil {
 			break
 		}
-		_ = c.Close() // It was only opened to see whether that is possible.
+		_ = c.Close() // The test only checks that dialing works.
 	}
 	done(entity.Result{Reply: &pb.SendResponse{Seq: 1}})
 	if err := <-ended; err != nil {
@@ -77,7 +77,8 @@ func TestShutdown_TimesOut(t *testing.T) {
 	if err, ok := (<-answer).(error); !ok {
 		t.Errorf("answer = %v, want a connection that was cut", err)
 	}
-	done(entity.Result{Reply: &pb.SendResponse{Seq: 1}}) // Too late for the client; it only ends the goroutine that waits.
+	// The client is gone, so this result only releases the waiting goroutine.
+	done(entity.Result{Reply: &pb.SendResponse{Seq: 1}})
 }
 
 func TestShutdown_PreventsServe(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// script compresses well.
+// script is JavaScript that compresses well.
 var script = strings.Repeat("render('hello');\n", 500)
 
-// withPage starts a Server with a page of five files.
+// withPage starts a Server that serves five static files.
 func withPage(t *testing.T) *fixture {
 	t.Helper()
 	fx := prepare(t, nil)

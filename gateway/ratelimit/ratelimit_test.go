@@ -13,7 +13,7 @@ import (
 	"kith/actors/tenancy"
 )
 
-// oneASecond is a policy with a burst of 3.
+// oneASecond returns a policy that allows one request per second, with a burst of 3.
 func oneASecond() *policy.Policy {
 	p := &policy.Policy{}
 	RequestsPerMinute.Set(p, 60)

@@ -19,9 +19,8 @@ type discardConn struct{}
 func (discardConn) Dirty()           {}
 func (discardConn) Write([]byte) int { return 0 }
 
-// BenchmarkPublished measures the cost of one message for each of 1,000 sessions that
-// receive it, because it names them or because they watch the conversation. It includes
-// queue and flush, but not the socket.
+// BenchmarkPublished measures the delivery of one message to 1,000 sessions, which are either listed in its audience or
+// subscribed to the conversation. It includes queuing and flushing, but not socket writes.
 func BenchmarkPublished(b *testing.B) {
 	for _, large := range []bool{false, true} {
 		b.Run(fmt.Sprint("watchers=", large), func(b *testing.B) {
@@ -72,8 +71,8 @@ func (fx *fixture) audience(sessions int) (ref entity.Ref, all []*Session) {
 	return ref, all
 }
 
-// BenchmarkSearch measures the search of 10,000 sessions for a channel, when a
-// conversation has its first event for watchers.
+// BenchmarkSearch measures building a conversation's subscriber index from 10,000 sessions. The hub builds the index
+// when the conversation first publishes an event to subscribers.
 func BenchmarkSearch(b *testing.B) {
 	fx := newFixture(b)
 	fx.audience(10_000)
@@ -83,8 +82,7 @@ func BenchmarkSearch(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/10_000, "ns/session")
 }
 
-// BenchmarkReceive measures an rpc from the payload of its frame to the backend, and its
-// reply to the queue.
+// BenchmarkReceive measures decoding an RPC, passing it to the backend, and queuing its reply.
 func BenchmarkReceive(b *testing.B) {
 	for _, p := range []wire.Protocol{wire.JSON, wire.Protobuf} {
 		b.Run(p.String(), func(b *testing.B) {
@@ -114,8 +112,8 @@ func BenchmarkReceive(b *testing.B) {
 	}
 }
 
-// BenchmarkFollow measures the memory for each person whom a client follows, if 1,000 users follow
-// 50 people each, and the time in which one change is recorded while events are published.
+// BenchmarkFollow measures the memory per card subscription when 1,000 users follow 50 users each. It also measures the
+// time that recording one card change adds to publishing.
 func BenchmarkFollow(b *testing.B) {
 	const users, each = 1000, 50
 	n := newCardFixture(b)

@@ -14,7 +14,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// cardFixture is a fixture whose people have cards. By default, everybody sees whether others are online.
+// cardFixture is a fixture whose users have cards. By default, all users can see each other's presence.
 type cardFixture struct {
 	*fixture
 	cards   map[string]*pb.PersonItem // nil: the person does not exist
@@ -53,7 +53,7 @@ func newCardFixture(t testing.TB, configure ...func(*Config)) *cardFixture {
 	return n
 }
 
-// round lets a round pass.
+// round advances the clock by roundInterval, so that the hub refreshes changed cards.
 func (n *cardFixture) round() {
 	n.now = n.now.Add(roundInterval)
 	n.hub.Tick(n.now)
@@ -119,7 +119,8 @@ func TestCards_Updates(t *testing.T) {
 	})
 }
 
-// A card can be asked for between somebody's connect and the commit that says when they were last seen.
+// The hub can read a card after the user connects but before their last-seen time is committed. The later change of
+// that time must not announce the user as online again.
 func TestCards_AnnounceOnlineOnce(t *testing.T) {
 	n := newCardFixture(t)
 	ann := n.signedIn("ann")
@@ -137,7 +138,7 @@ func TestCards_Refresh(t *testing.T) {
 		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		ann.watch("p:bob")
-		n.blocked[[2]string{"bob", "ann"}] = true // Ann has left the group in which bob was acquainted with her.
+		n.blocked[[2]string{"bob", "ann"}] = true // Ann leaves the group that she shared with bob.
 		n.own("ann", &pb.DialogLeft{ConversationId: 7})
 		n.round()
 		expect(t, ann.got(), "u:ann #2 DialogLeft", "card p:bob bob LONG_AGO")
@@ -216,7 +217,7 @@ func TestCards_Subscribe(t *testing.T) {
 		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		var all []*protocol.Command
-		for i := range 250 { // More than the requests that are allowed at once.
+		for i := range 250 { // This exceeds the burst of the request rate limit.
 			all = append(all, ann.watchCommand(fmt.Sprint("p:user", i)))
 		}
 		ann.send(all...)
@@ -349,7 +350,8 @@ func TestCards_SharedQueryIsStillCharged(t *testing.T) {
 	}
 }
 
-// BenchmarkLeavingWhileWaiting is the time for which a user who hangs up holds the lock of all viewers, for each subscription.
+// BenchmarkLeavingWhileWaiting measures how long a disconnecting user holds the lock shared by all card viewers, per
+// subscription.
 func BenchmarkLeavingWhileWaiting(b *testing.B) {
 	const follows = 3000
 	for range b.N/follows + 1 {
@@ -409,7 +411,7 @@ func TestCards_ViewersTakeTurns(t *testing.T) {
 func TestCards_QueriesPerRoundAreLimited(t *testing.T) {
 	n := newCardFixture(t)
 	eve := n.signedIn("eve")
-	const groups = 2*maxQueriesPerRound + 1 // Each needs a query of its own.
+	const groups = 2*maxQueriesPerRound + 1 // Each group needs its own query.
 	for group := range groups {
 		c := eve.watchCommand(fmt.Sprint("p:user", group))
 		c.Subscribe.Data = fmt.Appendf(nil, `{"conversation_id":%d}`, 1+group)
@@ -419,7 +421,8 @@ func TestCards_QueriesPerRoundAreLimited(t *testing.T) {
 	n.own("eve", &pb.ProfileChanged{})
 	for i, want := range []int{groups - maxQueriesPerRound, 1, 0} {
 		n.round()
-		eve.watch(fmt.Sprint("p:late", i)) // It is answered at once, and takes no others along.
+		// A new subscription is answered immediately, without refreshing any stale cards.
+		eve.watch(fmt.Sprint("p:late", i))
 		if got := len(n.hub.cards.viewers[userKey{1, entity.UserNumber(1, "eve")}].stale); got != want {
 			t.Errorf("after a round %d cards are left, want %d", got, want)
 		}

@@ -182,7 +182,7 @@ func TestCatchUp_ReplyPrecedesPublicationAcrossGap(t *testing.T) {
 	fc.connect("ann", "c:5@3")
 	fx.reply = func(*entity.Call) entity.Result { return entity.Result{Reply: &pb.SendResponse{Seq: 6}} }
 	lg := fx.log(c)
-	lg.events = append(lg.events, event(c, 4, &pb.MessageRevoked{})) // Not published: a gap.
+	lg.events = append(lg.events, event(c, 4, &pb.MessageRevoked{})) // This event is not published, which leaves a gap.
 	fc.rpc("Messages.Send", `{"conversation_id":5,"request_id":"r","content":{"text":{"text":"x"}}}`)
 	submit := fx.work
 	fx.work = nil

@@ -235,8 +235,8 @@ func TestChannel_SurvivesRejoinAcrossPages(t *testing.T) {
 	for range maxPage - 1 {
 		fx.emit(own, "ann", &pb.MessagesHidden{ConversationId: 9})
 	}
-	fx.emit(own, "ann", &pb.DialogLeft{ConversationId: 5})   // The last of the first page.
-	fx.emit(own, "ann", &pb.DialogJoined{ConversationId: 5}) // The first of the second.
+	fx.emit(own, "ann", &pb.DialogLeft{ConversationId: 5})   // The last event of the first page.
+	fx.emit(own, "ann", &pb.DialogJoined{ConversationId: 5}) // The first event of the second page.
 	fc := fx.open(wire.JSON)
 	for _, line := range fc.connect("ann", "u:ann@1", "c:5@3") {
 		if line == "-c:5 2000" {
@@ -245,7 +245,8 @@ func TestChannel_SurvivesRejoinAcrossPages(t *testing.T) {
 	}
 }
 
-// A block closes a side without an event, so the session keeps the channel and receives nothing.
+// A block suspends a user's access to a conversation without an event, so the session keeps the channel but receives
+// nothing. Delivery must resume when the block ends.
 func TestChannel_DeliversAfterLongBlock(t *testing.T) {
 	for _, missed := range []uint64{10, 300, 511, 512, 900} {
 		fx := newFixture(t)

@@ -11,7 +11,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// largeAudience connects ten more members of a group than get an event at once.
+// largeAudience creates a group with coalesceThreshold + 10 members, and connects all of them.
 func largeAudience(t *testing.T) (fx *fixture, group entity.Ref, lines []*fakeConn, timers *[]func()) {
 	timers = new([]func())
 	fx = newFixture(t, func(c *Config) { c.After = func(_ time.Duration, f func()) { *timers = append(*timers, f) } })
@@ -29,7 +29,7 @@ func largeAudience(t *testing.T) (fx *fixture, group entity.Ref, lines []*fakeCo
 	return fx, group, lines, timers
 }
 
-// notNotified returns the lines that have not been told to write.
+// notNotified returns the connections that have not been notified of pending output.
 func notNotified(lines []*fakeConn) (all []*fakeConn) {
 	for _, fc := range lines {
 		if fc.dirty.Load() == 0 {

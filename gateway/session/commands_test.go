@@ -189,8 +189,8 @@ func TestCommands_ClosedSessionSkipsQueries(t *testing.T) {
 	}
 }
 
-// A client that keeps sending while the server is busy is refused before the server is
-// full. The client does not lose anything.
+// If a client keeps sending while the backend is busy, the server rejects its new commands before running out of
+// memory. No accepted command is lost.
 func TestCommands_PendingAreLimited(t *testing.T) {
 	fx, fc := signedIn(t)
 	fx.reply = func(*entity.Call) entity.Result { return entity.Result{Reply: &pb.SendResponse{}} }
@@ -215,8 +215,7 @@ func TestCommands_PendingAreLimited(t *testing.T) {
 	expect(t, fc.got(), "result {}")
 }
 
-// What a user reads counts towards their limit, also for requests over another
-// connection.
+// The rows that a query reads count toward the user's rate limit, which all of the user's connections share.
 func TestCommands_ExpensiveQueryDelaysNext(t *testing.T) {
 	fx, fc := signedIn(t)
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
@@ -248,7 +247,7 @@ func TestCommands_FullQueueRefusesPages(t *testing.T) {
 	fx.reply = func(*entity.Call) entity.Result {
 		return entity.Result{Reply: &pb.ListFriendsResponse{Cursor: strings.Repeat("x", 100<<10)}}
 	}
-	fc.window = 0 // The replies come faster than the network takes them.
+	fc.window = 0 // The socket accepts no data, so replies accumulate.
 	for range pages {
 		fc.rpc("Friends.List", `{}`)
 	}

@@ -46,7 +46,8 @@ func TestConnect_Positions(t *testing.T) {
 		fc := fx.open(wire.JSON)
 		expect(t, fc.connect("ann", "c:5@2/e0", "c:6@9", "c:7@0", "c:8@1"),
 			"connected c:5@4 c:6@4 c:7@4 c:8@1+ u:ann@1", "c:8 #2 MessageSent", "c:8 #3 MessageSent", "c:8 #4 MessageSent")
-		if n := strings.Count(log.String(), "client position is beyond the end of a log"); n != 1 { // At 9 in c:6.
+		// The warning is about the client's position 9 in c:6.
+		if n := strings.Count(log.String(), "client position is beyond the end of a log"); n != 1 {
 			t.Errorf("the warning about the position was logged %d times, want once: %s", n, log.String())
 		}
 	})
@@ -190,7 +191,7 @@ func TestConnect_DroppedChannelIsNotALeave(t *testing.T) {
 	}
 }
 
-// A client sends too large a message while its connect command is being handled.
+// An oversize message that arrives while the connect command is pending must not abort the connection.
 func TestConnect_SurvivesOversizeMessage(t *testing.T) {
 	fx := newFixture(t)
 	fc := fx.open(wire.JSON)
@@ -200,7 +201,8 @@ func TestConnect_SurvivesOversizeMessage(t *testing.T) {
 	fx.settle()
 	expect(t, fc.got(), "connected u:ann@1")
 
-	fc = fx.open(wire.JSON) // The client would send a message again that is too large to be skipped.
+	// A message too large to skip closes the connection permanently, because a reconnecting client would resend it.
+	fc = fx.open(wire.JSON)
 	fc.session.Fail(&wire.Error{TooLarge: true, Msg: "too large"})
 	expect(t, fc.got(), "close 4500")
 }

@@ -15,7 +15,7 @@ import (
 // modelClient is a client that checks every frame for consistency.
 type modelClient struct {
 	t       *testing.T
-	at      map[string]uint64 // the offset of each channel it has
+	at      map[string]uint64 // the offset of each of the client's channels
 	watched map[string]bool   // the channels that it subscribed to with its own command
 	asked   map[string]bool   // pending subscribe commands
 	resumed map[string]uint64 // the offsets from which it wants to recover watched channels
@@ -59,7 +59,7 @@ func (m *modelClient) hear(line string) {
 		m.scan(rest, "#%d %s", &offset, &what)
 		at, known := m.at[name]
 		if !known && slices.Contains(m.ended, name) {
-			return // It was sent before the unsubscribe command arrived.
+			return // The server sent this before it received the unsubscribe command.
 		}
 		if !known || offset <= at || offset != at+1 && what != "Hole" {
 			m.complain(fmt.Sprintf("the client is at %d (%v)", at, known))
@@ -93,7 +93,7 @@ func (m *modelClient) watching(sub string) {
 	m.scan(offset, "%d", &n)
 	delete(m.asked, name)
 	if slices.Contains(m.ended, name) {
-		return // The client has changed its mind.
+		return // The client has unsubscribed in the meantime.
 	}
 	resumed, again := m.resumed[name]
 	if _, had := m.at[name]; had || again != recovered || recovered && resumed != n {
@@ -138,8 +138,8 @@ func (m *modelClient) known() (all []string) {
 	return all
 }
 
-// A client is disconnected, is slow, and has an overloaded backend, in any order. It must
-// receive every event of each of its channels once and in order.
+// Disconnects, slow reads and backend overload occur in random order. The client must still receive every event of its
+// channels exactly once and in order.
 func TestDelivery_RandomOperations(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -164,7 +164,7 @@ func TestDelivery_RandomOperations(t *testing.T) {
 	}
 }
 
-// step does one random thing. It returns the client's connection after that.
+// step performs one random action, and returns the client's current connection.
 func (m *modelClient) step(fx *fixture, fc *fakeConn, rnd *rand.Rand, ref entity.Ref) *fakeConn {
 	m.t.Helper()
 	switch n := rnd.IntN(100); {
@@ -182,7 +182,7 @@ func (m *modelClient) step(fx *fixture, fc *fakeConn, rnd *rand.Rand, ref entity
 	case n < 88:
 		fx.now = fx.now.Add(retryAfter)
 		fc.session.Tick(fx.now)
-		fc.session.Receive([]byte(`{}`)) // An answer, if it was a ping.
+		fc.session.Receive([]byte(`{}`)) // Send a pong, in case the tick sent a ping.
 	case n < 90:
 		m.leaveOrJoin(fx, ref)
 	case n < 92 || fc.session.state == closed:
@@ -216,8 +216,7 @@ func (m *modelClient) leaveOrJoin(fx *fixture, ref entity.Ref) {
 	fx.emit(entity.User(1, "ann"), "", &pb.DialogJoined{ConversationId: ref.ID})
 }
 
-// finish gives the client all the time that it needs, and checks that no event is
-// missing.
+// finish lets the client catch up, and checks that no event is missing.
 func (m *modelClient) finish(fx *fixture, fc *fakeConn) {
 	m.t.Helper()
 	fx.full = false
@@ -231,7 +230,7 @@ func (m *modelClient) finish(fx *fixture, fc *fakeConn) {
 		fx.settle()
 		fx.now = fx.now.Add(retryAfter)
 		fc.session.Tick(fx.now)
-		fc.session.Receive([]byte(`{}`)) // An answer, if it was a ping.
+		fc.session.Receive([]byte(`{}`)) // Send a pong, in case the tick sent a ping.
 		for _, line := range fc.got() {
 			m.hear(line)
 		}

@@ -27,8 +27,7 @@ import (
 // sharedRegistry is built once, because that takes longer than most tests.
 var sharedRegistry = sync.OnceValues(func() (*entity.Registry, error) { return entity.New(feature.All...) })
 
-// fixture is the environment of a Hub: logs in memory, a clock that the test advances,
-// and work that is done when the test says so.
+// fixture runs a Hub with in-memory logs and a manual clock. Backend work is queued until the test runs it.
 type fixture struct {
 	t        testing.TB
 	hub      *Hub
@@ -36,12 +35,12 @@ type fixture struct {
 	policy   policy.Policy
 	logs     map[entity.Ref]*eventLog
 	work     []func()       // pending work of the backend, in order
-	calls    []*entity.Call // without those about presence
+	calls    []*entity.Call // excludes presence calls
 	reply    func(c *entity.Call) entity.Result
 	out      *entity.Error   // the error for every device that connects
-	hidden   int             // events that each page says it has passed
+	hidden   int             // the number of hidden events that each page reports
 	full     bool            // the backend refuses reads
-	trust    *auth.KeyStatus // the Trust of the next tokens
+	trust    *auth.KeyStatus // the key status for tokens verified from now on
 	revision uint64
 	came     map[entity.Ref]map[uint64]entity.Subscription // which conversations each user has joined, according to their own log
 }
@@ -51,7 +50,7 @@ type fixture struct {
 type eventLog struct {
 	epoch  string
 	floor  uint64
-	large  bool // its events go to watchers
+	large  bool // events go to subscribers
 	events []*entity.Event
 	reach  map[string][]*pb.Interval
 	room   map[string]*entity.RoomAccess
@@ -158,9 +157,8 @@ func (fx *fixture) position(viewer entity.Caller, ref entity.Ref) entity.Positio
 // Published returns the last revision, because everything is published at once.
 func (fx *fixture) Published(entity.Ref) uint64 { return fx.revision }
 
-// InitialPositions uses the rows of the conversations instead of the user's own rows. The user
-// joined each conversation when their own log has an event about that, or else before the
-// test began.
+// InitialPositions derives the user's conversations from the conversations' logs. The time of joining comes from the
+// user's own log. If that log has no such event, the user joined before the test began.
 func (fx *fixture) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	own := []entity.Position{{Ref: viewer.Ref(), Err: &entity.Error{Code: entity.Overloaded, Msg: "too many wait"}}}
 	if fx.full {
@@ -255,7 +253,7 @@ func hole(ref entity.Ref, through uint64) *entity.Event {
 	return &entity.Event{Ref: ref, Seq: through, Type: &entity.EventType{Number: 1, Name: "Hole"}, Body: &pb.Hole{Through: through}}
 }
 
-// settle does all pending work of the backend, and the work that follows from it.
+// settle runs the backend's queued work until the queue is empty.
 func (fx *fixture) settle() {
 	for len(fx.work) > 0 {
 		next := fx.work[0]
@@ -264,7 +262,7 @@ func (fx *fixture) settle() {
 	}
 }
 
-// do does the first pending work of the backend.
+// do runs the first task in the backend's queue.
 func (fx *fixture) do() {
 	fx.t.Helper()
 	if len(fx.work) == 0 {
@@ -275,8 +273,8 @@ func (fx *fixture) do() {
 	next()
 }
 
-// emit appends an event to a log, and publishes it to those who may read it, or to the
-// watchers of a large conversation. Marks change that.
+// emit appends an event to a log and publishes it to the users who may read it, or to the subscribers of a large
+// conversation. Each function in marks can modify the event first.
 func (fx *fixture) emit(ref entity.Ref, by string, body proto.Message, marks ...func(*entity.Event)) *entity.Event {
 	l := fx.log(ref)
 	if ref.Kind == pb.Kind_USER && len(l.reach) == 0 {
@@ -320,7 +318,7 @@ func lastOf(user string) func(*entity.Event) {
 	return func(e *entity.Event) { e.LastFor = entity.UserNumber(e.Ref.Tenant, user) }
 }
 
-// naming marks an event that goes to watchers and also names a user.
+// naming returns an option for emit that adds a user to the event's audience.
 func naming(user string) func(*entity.Event) {
 	return func(e *entity.Event) {
 		e.Audience.Users = append(e.Audience.Users, entity.UserNumber(e.Ref.Tenant, user))
@@ -447,7 +445,7 @@ func (fc *fakeConn) send(cmds ...*protocol.Command) {
 		message = append(message, b...)
 	}
 	fc.session.Receive(message)
-	clear(message) // The event loop reads the next connection into it.
+	clear(message) // The real event loop also reuses its read buffer.
 }
 
 func (fc *fakeConn) next() uint32 {
@@ -455,8 +453,8 @@ func (fc *fakeConn) next() uint32 {
 	return fc.commands
 }
 
-// connect connects as a user, with the client's positions: "c:5@2" is a channel and the
-// offset, "c:5@2/e0" one with another epoch than e1.
+// connect connects as a user with the given positions. "c:5@2" means offset 2 of channel c:5 in the default epoch e1,
+// and "c:5@2/e0" specifies the epoch.
 func (fc *fakeConn) connect(user string, known ...string) []string {
 	fc.fx.t.Helper()
 	fc.send(fc.connectCommand(user, known...))
@@ -473,8 +471,8 @@ func (fc *fakeConn) connectCommand(user string, known ...string) *protocol.Comma
 	return &protocol.Command{Id: fc.next(), Connect: req}
 }
 
-// recover returns a request for the events after "2", an offset, or after "2/e0", an
-// offset in another epoch than e1.
+// recover returns a subscribe request that resumes from at, which is an offset in epoch e1 ("2") or an offset and an
+// epoch ("2/e0").
 func (fc *fakeConn) recover(channel, at string) *protocol.SubscribeRequest {
 	fc.fx.t.Helper()
 	at, epoch, other := strings.Cut(at, "/")
@@ -523,14 +521,14 @@ func (fc *fakeConn) unwatchCommand(channel string) *protocol.Command {
 	return &protocol.Command{Id: fc.next(), Unsubscribe: &protocol.UnsubscribeRequest{Channel: channel}}
 }
 
-// got flushes the connection and returns what arrived, one line for each reply or push.
+// got flushes the connection and returns one line for each reply or push that the client received.
 func (fc *fakeConn) got() []string {
 	fc.fx.t.Helper()
 	fc.session.Flush()
 	return fc.read()
 }
 
-// read returns what arrived, without flushing.
+// read is like got, but does not flush.
 func (fc *fakeConn) read() (all []string) {
 	fc.fx.t.Helper()
 	for {
@@ -688,7 +686,6 @@ func describeSub(name string, s *protocol.SubscribeResult) string {
 	return text
 }
 
-// expect compares what arrived with what should have arrived.
 func expect(t testing.TB, got []string, want ...string) {
 	t.Helper()
 	if !slices.Equal(got, want) {

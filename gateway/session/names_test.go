@@ -10,11 +10,10 @@ import (
 	"kith/gateway/wire"
 )
 
-// Features can add kinds of entities that this package does not mention. Clients receive
-// their logs in the same way as those of conversations, even if the numbers of the entities
-// are the same. The number of the second kind is too large for its channels to be compact.
+// Features can add entity kinds that this package does not know. Clients receive their logs like conversation logs,
+// even if an entity has the same ID as a conversation. Kind 90 is too large for the compact channel representation.
 func TestChannel_AnyEntityKind(t *testing.T) {
-	for _, kind := range []pb.Kind{pb.Kind_OUTSIDE, 90} { // No feature has rules for these.
+	for _, kind := range []pb.Kind{pb.Kind_OUTSIDE, 90} { // No feature defines these kinds.
 		more := entity.Feature{Name: "pages", Parts: []entity.Part{entity.Kind(kind, entity.KindRules{Channel: "x:"})}}
 		registry, err := entity.New(slices.Concat(feature.All, []entity.Feature{more})...)
 		if err != nil {
@@ -24,7 +23,7 @@ func TestChannel_AnyEntityKind(t *testing.T) {
 		c := fx.conversation(5, 1, "ann")
 		page := entity.Ref{Tenant: 1, Kind: kind, ID: 5}
 		fx.log(page).reach["ann"] = entity.FullScope.Intervals
-		for range 700 { // This is more than the bits of a compact channel can count.
+		for range 700 { // This many events overflow a compact channel's counter.
 			fx.say(page, "hi")
 		}
 

@@ -10,7 +10,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// presences makes a fixture that records the reports to the kernel.
+// presences returns a fixture, and a function that returns the presence changes reported to the backend.
 func presences(t *testing.T, answer func() *entity.Error) (fx *fixture, told func() []string) {
 	fx = newFixture(t)
 	var all []string
@@ -109,7 +109,7 @@ func TestPresence_UnderLoad(t *testing.T) {
 		fx.later(10)
 		fc = fx.open(wire.JSON)
 		fc.send(fc.connectCommand("ann"))
-		fx.work[0], fx.work[1] = fx.work[1], fx.work[0] // Ann is back before the report that she is offline was handled.
+		fx.work[0], fx.work[1] = fx.work[1], fx.work[0] // Ann reconnects before the backend handles her offline report.
 		expect(t, told(), "ann false", "ann true")
 	})
 	t.Run("after an overload, a report is repeated once", func(t *testing.T) {

@@ -51,7 +51,7 @@ func TestRecheck_EndsChannelWithoutEvent(t *testing.T) {
 			for len(fx.work) > 1 || len(fx.work) == 1 && !fc.session.reading {
 				fx.do()
 			}
-			fx.do() // The position is read, and the answer is on its way.
+			fx.do() // The backend has read the position, but has not replied yet.
 			delete(fx.log(thread).reach, "ann")
 			cause(fx, thread)
 			fx.settle()

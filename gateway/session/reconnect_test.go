@@ -10,8 +10,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// returns connects as a user who was away. It returns the data of the reply, and what
-// came after the reply.
+// returns reconnects as a user. Its results are the connect reply's data and a description of each received frame.
 func (fc *fakeConn) returns(user string, known ...string) (data string, got []string) {
 	fc.fx.t.Helper()
 	fc.send(fc.connectCommand(user, known...))
@@ -24,8 +23,8 @@ func (fc *fakeConn) returns(user string, known ...string) (data string, got []st
 	return string(reply.Connect.Data), append([]string{fc.describe(&protocol.Reply{Connect: reply.Connect})}, fc.got()...)
 }
 
-// If a client does not tell its position in a conversation, missed events are not sent
-// automatically. The client must learn that it has to request them.
+// If a client sends no position for a conversation, the server does not replay missed events. The connect reply must
+// tell the client to fetch them.
 func TestReconnect_ReportsPossiblyMissedEvents(t *testing.T) {
 	const more = `{"more":true}`
 	t.Run("a client that has everything has missed nothing", func(t *testing.T) {
@@ -62,8 +61,8 @@ func TestReconnect_ReportsPossiblyMissedEvents(t *testing.T) {
 	})
 }
 
-// A user joins a conversation and leaves it again while their device is off. The channel
-// ends before there is an event in their own log about joining.
+// A user leaves, rejoins and leaves a conversation while their device is offline. On reconnect, the channel ends before
+// the join is replayed from the user's own log, and the end must be reported only once.
 func TestReconnect_ReportsJoinAndLeaveOnce(t *testing.T) {
 	fx := newFixture(t)
 	c := fx.conversation(5, 1, "ann", "bob")
@@ -88,8 +87,8 @@ type unpublishedBackend struct {
 
 func (b *unpublishedBackend) Published(entity.Ref) uint64 { return b.published }
 
-// Durable data can be read before it is published. That includes the event that a user
-// has left.
+// A reconnecting session can read a durable MemberLeft event before it is published. The client must be told about the
+// leave only once.
 func TestReconnect_ReportsUnpublishedLeaveOnce(t *testing.T) {
 	fx := newFixture(t)
 	c := fx.conversation(5, 1, "ann", "bob")
@@ -112,8 +111,8 @@ func TestReconnect_ReportsUnpublishedLeaveOnce(t *testing.T) {
 	expect(t, fc.got(), "u:ann #2 DialogLeft", "-c:5 2000")
 }
 
-// A conversation becomes large while a client connects. The next event names no users, and
-// must still reach the client's session.
+// A conversation becomes large while a client connects. The next event's audience lists no users, but the event must
+// still reach the client.
 func TestReconnect_ConversationBecomesLarge(t *testing.T) {
 	for _, known := range []string{"c:5@3", "c:5@2"} {
 		fx := newFixture(t)
@@ -140,7 +139,7 @@ func TestReconnect_DamageIsNotALeave(t *testing.T) {
 	expect(t, fc.watch("c:5"), "refused c:5 500")
 }
 
-// damagedBackend is a backend whose disk has damaged all conversations.
+// damagedBackend is a backend that reports every conversation as corrupted.
 type damagedBackend struct{ *fixture }
 
 func (b damagedBackend) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {

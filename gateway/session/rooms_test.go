@@ -11,7 +11,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// room makes the room c:7 with so many seats, and connects those who may enter it.
+// room creates the room c:7 with the given capacity, connects the users, and allows them to enter.
 func (fx *fixture) room(seats int, users ...string) (ref entity.Ref, lines []*fakeConn) {
 	ref = entity.Conversation(1, 7)
 	l := fx.log(ref)
@@ -52,7 +52,8 @@ func (fx *fixture) expectGuests(ref entity.Ref, want string) {
 func TestRoom_OneSeatPerUser(t *testing.T) {
 	fx := newFixture(t)
 	ref, lines := fx.room(2, "ann", "ann", "bob", "cat")
-	for _, fc := range lines { // All at once: nobody has a seat when the positions are read.
+	// All users subscribe concurrently, so the room is still empty when their positions are read.
+	for _, fc := range lines {
 		fc.send(fc.watchCommand("c:7"))
 	}
 	fx.settle()
@@ -102,7 +103,8 @@ func TestRoom_HidesBlockedSenders(t *testing.T) {
 	ann.watch("c:7")
 	bob.watch("c:7")
 	for _, blocked := range [][]uint64{{entity.UserNumber(1, "eve")}, nil} {
-		fx.log(ref).room["ann"] = &entity.RoomAccess{Capacity: 1, Blocked: blocked} // She keeps her seat, although there are fewer now.
+		// Ann stays in the room although its capacity is reduced.
+		fx.log(ref).room["ann"] = &entity.RoomAccess{Capacity: 1, Blocked: blocked}
 		heard := []string{"signal RoomMessage c:7", "signal RoomMessage c:7"}
 		if blocked != nil {
 			fx.emit(entity.User(1, "ann"), "ann", &pb.PersonBlocked{UserId: "eve"})
@@ -127,11 +129,12 @@ func TestRoom_BanStopsDelivery(t *testing.T) {
 	fx.sayInRoom(ref, &pb.RoomMessage{})
 	fx.settle()
 	expect(t, lines[0].got(), "signal RoomStatusChanged c:7", "-c:7 2000")
-	expect(t, lines[1].got()) // He was not there.
+	expect(t, lines[1].got()) // The second user was not in the room.
 	fx.expectGuests(ref, "[]")
 }
 
-// Anybody can make their session read its positions at any time, for instance with a block.
+// A user can trigger an access check at any time, for example by blocking another user. A check that started before a
+// ban must not undo the ban.
 func TestRoom_BanSurvivesStaleRead(t *testing.T) {
 	fx := newFixture(t)
 	ref, lines := fx.room(5, "ann")

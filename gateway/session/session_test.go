@@ -17,7 +17,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// after returns what a line receives after some time has passed.
+// after advances the clock by d and returns the frames that fc receives.
 func after(fx *fixture, fc *fakeConn, d time.Duration) []string {
 	fx.now = fx.now.Add(d)
 	fc.session.Tick(fx.now)
@@ -95,7 +95,8 @@ func TestSession_EndsWhenKeyIsRemoved(t *testing.T) {
 	other.connect("cat")
 	fx.trust = old
 	fc.connect("ann")
-	late.send(&protocol.Command{Id: 1, Connect: &protocol.ConnectRequest{Token: "1 bob phone"}}) // Not answered yet.
+	// This connect command stays pending.
+	late.send(&protocol.Command{Id: 1, Connect: &protocol.ConnectRequest{Token: "1 bob phone"}})
 	expect(t, after(fx, fc, time.Second))
 	old.Revoke()
 	expect(t, after(fx, fc, 0), "close 3005")
@@ -158,7 +159,7 @@ func TestChannel_Names(t *testing.T) {
 	}
 }
 
-// An idle session must cost little, because there are very many.
+// An idle session must use little memory, because a server holds many of them.
 func TestSession_IdleSize(t *testing.T) {
 	fx := newFixture(t)
 	fc := fx.open(wire.JSON)
@@ -196,7 +197,7 @@ func TestSession_PanicIsContained(t *testing.T) {
 		},
 		"in a position": func(fx *fixture, fc *fakeConn) {
 			fc.session.channels = []channel{{id: idOf(entity.Conversation(1, 5)), stage: stageUnannounced}}
-			fc.session.conn = nil // The session needs it to report new data.
+			fc.session.conn = nil // The session will panic when it notifies the connection of new data.
 			fc.session.onPositions([]entity.Position{{Ref: entity.Conversation(1, 5), Epoch: "e"}})
 			fc.session.conn = fc
 		},

@@ -82,7 +82,7 @@ func TestSignOut_Tokens(t *testing.T) {
 		want string
 	}{
 		{entity.Unauthorized, "close 4502"},
-		{entity.Expired, "error 109"}, // The SDK gets a new one.
+		{entity.Expired, "error 109"}, // This code makes the SDK fetch a new token.
 		{entity.Overloaded, "error 503"},
 	} {
 		fx := newFixture(t)
@@ -96,8 +96,8 @@ func TestSignOut_Tokens(t *testing.T) {
 	}
 }
 
-// The user does not meet a requirement of their tenant: at once, when the token is replaced, or
-// later.
+// A session is closed if its user does not meet a tenant's requirement, whether this is detected on connect, on token
+// refresh, or later.
 func TestSession_EndsWhenUserIsRestricted(t *testing.T) {
 	fx := newFixture(t)
 	connecting := fx.open(wire.JSON)
@@ -163,8 +163,8 @@ func TestSession_OneDeviceCannotEvictOthers(t *testing.T) {
 	}
 }
 
-// A thief sends requests all the time, and a user has one limit for all devices. The
-// requests with which the user signs the thief out must still be accepted.
+// All of a user's devices share one rate limit. The user must be able to sign out a stolen device even if that device
+// exhausts the limit.
 func TestSignOut_WorksWhenRateLimited(t *testing.T) {
 	fx := newFixture(t)
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)

@@ -53,7 +53,7 @@ func (b *syncBackend) Replay(viewer entity.Caller, _ func() bool, ref entity.Ref
 	done(page)
 }
 
-// publish appends an event to a log, and publishes it to watchers or to everybody.
+// publish appends an event to a log. It publishes the event to subscribers if large is set, and to users otherwise.
 func (b *syncBackend) publish(ref entity.Ref, large bool, users []uint64) {
 	b.mu.Lock()
 	l := b.logs[ref]
@@ -118,7 +118,7 @@ func TestSubscribe_DuringPublication(t *testing.T) {
 	}
 }
 
-// play makes a client watch and stop until everything is published.
+// play makes a client subscribe, unsubscribe and reconnect at random until all events are published.
 func (sim *watchSimulation) play(f *watcher, published <-chan struct{}) {
 	for over := false; !over; {
 		if f.line == nil || sim.rnd.IntN(10) == 0 {
@@ -132,7 +132,7 @@ func (sim *watchSimulation) play(f *watcher, published <-chan struct{}) {
 		default:
 		}
 	}
-	for range 3 { // A received frame may make it subscribe again.
+	for range 3 { // A received frame may make the client resubscribe.
 		sim.hearAll(f)
 	}
 }

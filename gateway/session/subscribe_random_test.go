@@ -67,7 +67,7 @@ func newWatchSimulation(t *testing.T, seed uint64) *watchSimulation {
 	return sim
 }
 
-// step does one random thing.
+// step performs one random action.
 func (sim *watchSimulation) step() {
 	sim.t.Helper()
 	ref := sim.refs[sim.rnd.IntN(len(sim.refs))]
@@ -105,7 +105,7 @@ func (sim *watchSimulation) step() {
 	}
 }
 
-// talk publishes an event or a signal. In a large conversation it may also name somebody.
+// talk publishes an event or a signal. In a large conversation, it sometimes adds a member to the event's audience.
 func (sim *watchSimulation) talk(ref entity.Ref) {
 	l := sim.log(ref)
 	user := sim.users[sim.rnd.IntN(len(sim.users))]
@@ -120,7 +120,7 @@ func (sim *watchSimulation) talk(ref entity.Ref) {
 	}
 }
 
-// answer does one pending call of the backend.
+// answer runs a random task from the backend's queue.
 func (sim *watchSimulation) answer() {
 	if len(sim.work) > 0 {
 		i := sim.rnd.IntN(len(sim.work))
@@ -130,7 +130,7 @@ func (sim *watchSimulation) answer() {
 	}
 }
 
-// joinOrLeave changes who is a member. The user's own log gets the event later.
+// joinOrLeave toggles a user's membership. The user's own log gets the event later.
 func (sim *watchSimulation) joinOrLeave(ref entity.Ref, user string) {
 	own := entity.User(1, user)
 	if !present(sim.log(ref).reach[user]) {
@@ -160,8 +160,7 @@ func (sim *watchSimulation) watchOrNot(f *watcher, name string) {
 	f.line.send(f.line.unwatchCommand(name))
 }
 
-// watch subscribes to a channel, and recovers from the last position if the client wants
-// that.
+// watch subscribes to a channel, and resumes from the client's saved position if there is one.
 func (f *watcher) watch(name string) {
 	at := name
 	if n, again := f.resumed[name]; again {
@@ -171,7 +170,7 @@ func (f *watcher) watch(name string) {
 	f.line.send(f.line.watchCommand(at))
 }
 
-// pass advances the time of a client.
+// pass advances the clock, ticks the client's session, and answers any ping.
 func (sim *watchSimulation) pass(f *watcher) {
 	sim.now = sim.now.Add(retryAfter)
 	f.line.session.Tick(sim.now)
@@ -231,8 +230,8 @@ func (sim *watchSimulation) listen(f *watcher) {
 	}
 }
 
-// finish gives all clients the time that they need. Then it checks that no event is
-// missing, and that nothing is stored for disconnected clients.
+// finish lets all clients catch up. It then checks that no event is missing, and that the hub keeps no state for
+// disconnected clients.
 func (sim *watchSimulation) finish() {
 	sim.t.Helper()
 	sim.full = false
@@ -275,7 +274,7 @@ func (sim *watchSimulation) rest() {
 		for _, f := range sim.all {
 			sim.pass(f)
 			f.line.session.Flush()
-			if len(f.line.in) > len(`{}`)+2 { // More than a ping.
+			if len(f.line.in) > len(`{}`)+2 { // The client received more than a ping.
 				quiet = 0
 			}
 			sim.listen(f)

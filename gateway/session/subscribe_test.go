@@ -219,8 +219,8 @@ func TestUnsubscribe(t *testing.T) {
 	})
 }
 
-// After an `unsubscribe` with a code below 2500, a client must get nothing more of the
-// channel. After other codes it would subscribe again forever.
+// SDKs resubscribe automatically after an unsubscribe code of 2500 or above. A permanent reason must have a lower code,
+// or clients would resubscribe forever.
 func TestUnsubscribe_CodeControlsResubscribe(t *testing.T) {
 	for code := range unsubscribedReason {
 		if again := code >= 2500; again != (code == unsubscribedExpired || code == unsubscribedMoved) {
@@ -250,7 +250,7 @@ func TestSubscribe_WithNamedAudience(t *testing.T) {
 		c := fx.conversation(5, 1, "ann", "bob")
 		fc, fresh := fx.open(wire.JSON), fx.open(wire.JSON)
 		fc.connect("ann", "c:5@1")
-		fresh.connect("bob") // Bob has the channel too. His client only gets it with the reply.
+		fresh.connect("bob") // Bob sends no position, so his client learns of the channel from the connect reply.
 		fx.log(c).large = true
 		fx.say(c, "large")
 		fx.log(c).large = false
@@ -385,7 +385,8 @@ func TestSubscribe_LeaveLargeConversation(t *testing.T) {
 	})
 	t.Run("while it is uncertain whether the user has left, nothing is sent", func(t *testing.T) {
 		fx, c, fc := start(t)
-		fx.log(c).reach["ann"] = []*pb.Interval{{From: 1, Through: 1}} // The log has no event about that.
+		// Ann loses access without an event in the conversation's log.
+		fx.log(c).reach["ann"] = []*pb.Interval{{From: 1, Through: 1}}
 		fx.emit(entity.User(1, "ann"), "", &pb.DialogLeft{ConversationId: 5})
 		fx.say(c, "not for her")
 		fx.signalTo(c)

@@ -17,9 +17,8 @@ import (
 	"kith/gateway/wire"
 )
 
-// BenchmarkIdleConnection measures the memory that a connected, idle user needs in the
-// gateway: gnet's connection, ours and the session. Run WebSocket and raw TCP separately
-// to get correct figures of the process: the second reuses memory of the first.
+// BenchmarkIdleConnection measures the gateway's memory per idle connection, including gnet's state and the session.
+// Run each transport separately for accurate process memory, because later runs reuse freed memory.
 func BenchmarkIdleConnection(b *testing.B) {
 	webSocket := func(user string) []byte {
 		return append([]byte(request+"\r\n"), frame(wire.Text, fmt.Sprintf(`{"id":1,"connect":{"token":%q}}`, user))...)
@@ -43,7 +42,7 @@ func BenchmarkIdleConnection(b *testing.B) {
 			}
 			heap, resident := memory(b)
 			for i := range connections {
-				// Without package net, whose connections would need as much memory.
+				// The clients avoid package net, whose connections would distort the measurement.
 				idle(b, fx.server.Addr(transport.protocols).(*net.TCPAddr), transport.tls != nil, transport.hello(fmt.Sprint("user", i%users)))
 			}
 			if n := fx.count("sessions_connected_total"); n != connections+users {
@@ -76,9 +75,9 @@ func memory(b *testing.B) (heap, resident int64) {
 	return int64(m.HeapAlloc), pages * int64(os.Getpagesize())
 }
 
-// A file is a socket's file descriptor. It can read and write.
+// file implements Read and Write on a socket's raw file descriptor.
 type file struct {
-	net.Conn // none
+	net.Conn // always nil
 	fd       int
 }
 
@@ -115,7 +114,7 @@ func idle(b *testing.B, addr *net.TCPAddr, secure bool, hello []byte) {
 		b.Fatal(err)
 	}
 	var got []byte
-	for !bytes.Contains(got, []byte("u:user")) { // The channel that the reply to connect names.
+	for !bytes.Contains(got, []byte("u:user")) { // Read until the connect reply, which names the user's channel.
 		var buf [4096]byte
 		n, err := c.Read(buf[:])
 		if err != nil {

@@ -14,13 +14,13 @@ import (
 	"kith/gateway/session"
 )
 
-// goClient is a client of package client, with the events that it has received.
+// goClient is a client.Client that records the events it receives.
 type goClient struct {
 	*client.Client
 	heard chan string // "c:5 #3 hello", "signal 99 of c:5", "gap c:5", "over 3001", in order
 }
 
-// transports are its two ways to connect.
+// transports has a function that returns the server's URL for each of the Go client's transports.
 var transports = map[string]func(*fixture) string{
 	"WebSocket": func(fx *fixture) string { return fx.url() },
 	"raw TCP":   func(fx *fixture) string { return fx.tcp() },
@@ -156,7 +156,8 @@ func TestGoClient_RecoversOverTCP(t *testing.T) {
 	fx.say(refs[0], "one")
 	fx.say(refs[1], "two")
 	first.expectEvents(t, "c:5 #1 one", "c:6 #1 two")
-	waitFor(t, "the last position", func() bool { return first.Positions()["c:6"].Seq > 0 }) // It moves after the event was heard.
+	// The client updates its position after it delivers the event.
+	waitFor(t, "the last position", func() bool { return first.Positions()["c:6"].Seq > 0 })
 	known := first.Positions()
 	want := map[string]client.Position{"u:ann": {Epoch: "e1", Seq: 1}, "c:5": {Epoch: "e1", Seq: 1}, "c:6": {Epoch: "e1", Seq: 1}}
 	if !maps.Equal(known, want) {

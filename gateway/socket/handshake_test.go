@@ -18,7 +18,8 @@ func firstMessage(t testing.TB) []byte {
 	t.Helper()
 	here, there := net.Pipe()
 	defer func() { _ = there.Close() }()
-	go func() { _ = tls.Client(here, clientTLS).Handshake() }() // It ends when there closes.
+	// The handshake fails when the other end of the pipe closes.
+	go func() { _ = tls.Client(here, clientTLS).Handshake() }()
 	b := make([]byte, maxHelloBytes)
 	n, err := there.Read(b)
 	if err != nil {
@@ -71,9 +72,11 @@ func TestTLS_LargeRequestRightAfterHandshake(t *testing.T) {
 	r := fx.bare(fx.server.Addr(HTTP))
 	socket := &corkedConn{Conn: r.Conn, sends: 1}
 	r.encrypt(socket, clientTLS)
-	const size = 10 * wire.MaxMessageBytes // Too much for a call. The client must get an error that says so.
+	// The request exceeds the size limit, and the client must receive that error.
+	const size = 10 * wire.MaxMessageBytes
 	r.write(fmt.Appendf(nil, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", size, make([]byte, size)))
-	for range cap(fx.server.handshakeSlots) { // The server is busy, so that all of it arrives first.
+	// Occupy all handshake slots, so that the whole request arrives before the handshake completes.
+	for range cap(fx.server.handshakeSlots) {
 		fx.server.handshakeSlots <- struct{}{}
 	}
 	sent := socket.kept.Len()

@@ -41,7 +41,7 @@ type fixture struct {
 	policy  policy.Policy
 	shift   atomic.Int64 // added to the clock, in nanoseconds
 	trigger panicTrigger // for panics when the clock is read
-	ended   chan error   // what Run returned
+	ended   chan error   // receives Run's result
 
 	turns chan func() // pending work of the backend, in order
 
@@ -180,7 +180,7 @@ func (fx *fixture) InitialPositions(viewer entity.Caller, _ func() bool, _ map[e
 	fx.Positions(viewer, nil, refs, func(all []entity.Position) { done(entity.InitialPositions{Positions: all}) })
 }
 
-// Published returns the revision of all events here, so that they count as published.
+// Published returns 0. All of the fixture's events have revision 0, so they count as published.
 func (fx *fixture) Published(entity.Ref) uint64 { return 0 }
 
 func (fx *fixture) Replay(_ entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
@@ -196,7 +196,7 @@ func (fx *fixture) Replay(_ entity.Caller, _ func() bool, ref entity.Ref, after 
 	}
 }
 
-// log makes a log if it does not exist, and reports whether it did.
+// log creates a log if it does not exist, and reports whether it created one.
 func (fx *fixture) log(ref entity.Ref, members ...string) bool {
 	fx.mu.Lock()
 	defer fx.mu.Unlock()
@@ -289,13 +289,12 @@ func (fx *fixture) bare(addr net.Addr) *rawClient {
 	if err != nil {
 		fx.t.Fatal(err)
 	}
-	fx.t.Cleanup(func() { _ = c.Close() }) // It may be closed by now.
+	fx.t.Cleanup(func() { _ = c.Close() }) // The connection may already be closed.
 	r := &rawClient{fx.t, c, bufio.NewReader(c)}
 	r.resetDeadline()
 	return r
 }
 
-// resetDeadline resets the deadline of the connection.
 func (r *rawClient) resetDeadline() {
 	r.t.Helper()
 	if err := r.SetDeadline(time.Now().Add(testTimeout)); err != nil {

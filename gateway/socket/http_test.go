@@ -27,7 +27,8 @@ func (fx *fixture) serve() {
 	s := &http.Server{Handler: http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Upgrade") == "" {
 			body, err := io.ReadAll(r.Body)
-			_, _ = fmt.Fprintf(out, "%s %s %d %v", r.RemoteAddr, r.URL, len(body), err) // The client will see.
+			// The client detects a failed write.
+			_, _ = fmt.Fprintf(out, "%s %s %d %v", r.RemoteAddr, r.URL, len(body), err)
 			return
 		}
 		c, _, err := http.NewResponseController(out).Hijack()
@@ -39,9 +40,9 @@ func (fx *fixture) serve() {
 		if err != nil && !errors.Is(err, net.ErrClosed) { // The test may have ended the server meanwhile.
 			fx.t.Error(err)
 		}
-		_ = c.Close() // It has returned to a loop.
+		_ = c.Close() // An event loop now owns the underlying connection.
 	})}
-	go func() { _ = s.Serve(fx.server.HTTP()) }() // It ends with the server.
+	go func() { _ = s.Serve(fx.server.HTTP()) }() // Serve returns when the server closes.
 	fx.t.Cleanup(func() { _ = s.Close() })
 }
 
@@ -72,13 +73,13 @@ func TestHTTP_SharesAddressWithWebSockets(t *testing.T) {
 			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
 			fx.serve()
 			r := fx.dial()
-			for _, size := range []int{0, 1, 5000, 3 << 20, 7} { // On one connection.
+			for _, size := range []int{0, 1, 5000, 3 << 20, 7} { // All requests use the same connection.
 				status, answer := r.ask(fmt.Sprint("POST /", size), strings.Repeat("x", size))
 				if want := fmt.Sprintf("/%d %d <nil>", size, size); status != 200 || !strings.HasSuffix(answer, want) {
 					t.Fatalf("%d bytes were answered with %d %q, want 200 %q", size, status, answer, want)
 				}
 			}
-			// A proxy uses the connection of another client for this.
+			// A proxy can reuse an HTTP connection for another client's WebSocket upgrade.
 			r.write([]byte(request + "\r\n"))
 			if status := r.response(); status != 101 {
 				t.Fatalf("status = %d, want 101", status)

@@ -16,8 +16,8 @@ import (
 	"kith/gateway/wire"
 )
 
-// sendRequest returns a Messages.Send request in the client's payload type. Unlike Go,
-// JavaScript escapes half an emoji.
+// sendRequest returns a Messages.Send request in the given payload format. In JSON, it escapes a lone surrogate as
+// JavaScript does.
 func sendRequest(payload, text string) []byte {
 	if payload == "proto" {
 		b, err := (&pb.SendRequest{ConversationId: 5, RequestId: "r", Content: textMessage(text).Content}).MarshalVT()
@@ -33,8 +33,7 @@ func sendRequest(payload, text string) []byte {
 	return []byte(strings.ReplaceAll(string(b), `\ufffd`, `\ud83c`))
 }
 
-// People paste too much text, and programs cut texts in the middle of an emoji. That must
-// fail only the one call, and not end the session.
+// A text that is too long, or is cut in the middle of an emoji, must fail only its own call. The session stays open.
 func TestInvalidRequest_FailsOneCall(t *testing.T) {
 	t.Parallel()
 	for _, c := range clients {
@@ -43,7 +42,7 @@ func TestInvalidRequest_FailsOneCall(t *testing.T) {
 			fx.log(entity.Conversation(1, 5), "ann")
 			ann := fx.sdk(c.new, c.payload, "ann")
 			ann.connect(t)
-			ann.next(t) // Ann's own log.
+			ann.next(t) // Skip the subscription to ann's own log.
 			for _, mistake := range []struct {
 				text string
 				code uint32

@@ -11,7 +11,7 @@ import (
 	"github.com/panjf2000/gnet/v2"
 )
 
-// An overloaded loop gets through only two rounds of reads per second.
+// An overloaded event loop may complete only two iterations per second, so each iteration must accept many connections.
 func TestListen_AcceptsManyConnectionsPerRound(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux balances connections among listening sockets")

@@ -36,7 +36,7 @@ func (fx *fixture) withRecover(turn func()) {
 	turn()
 }
 
-// These counters and gauges hit a trigger whenever they count.
+// These wrappers call a panicTrigger whenever a counter or gauge changes.
 type (
 	panicCounter struct {
 		prometheus.Counter
@@ -65,15 +65,15 @@ func (b panicGauge) Dec() {
 	b.Gauge.Dec()
 }
 
-// injectPanics puts a trigger into each counter of a struct, and returns the triggers by name. The
-// gateway counts everything that it does, so the triggers are everywhere.
+// injectPanics wraps each counter and gauge of a metrics struct with a trigger, and adds the triggers to the map. The
+// gateway updates metrics throughout its code, so this injects panics in many places.
 func injectPanics(name string, metrics reflect.Value, triggers map[string]*panicTrigger) {
 	for i := range metrics.NumField() {
 		f := metrics.Field(i)
-		f = reflect.NewAt(f.Type(), unsafe.Pointer(f.UnsafeAddr())).Elem() // They are not exported.
+		f = reflect.NewAt(f.Type(), unsafe.Pointer(f.UnsafeAddr())).Elem() // The fields are unexported.
 		field := metrics.Type().Field(i).Name
 		if field == "panics" {
-			continue // It counts the panics themselves.
+			continue // The recovery code updates this counter.
 		}
 		at := new(panicTrigger)
 		switch m := f.Interface().(type) {

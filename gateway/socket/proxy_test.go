@@ -116,7 +116,7 @@ func TestProxy_UntrustedIsIgnored(t *testing.T) {
 	}
 }
 
-// Silent connections behind a proxy are replaced like all others.
+// Idle, unauthenticated connections are evicted even if they come through a proxy.
 func TestProxy_EvictsIdleConnectionOfSameClient(t *testing.T) {
 	t.Parallel()
 	fx := behindProxy(t, "127.0.0.1")

@@ -112,7 +112,7 @@ func (s *sdkClient) next(t testing.TB) string {
 func (s *sdkClient) cut() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_ = s.conn.Close() // It may be cut already.
+	_ = s.conn.Close() // The connection may already be closed.
 }
 
 func (s *sdkClient) connect(t testing.TB) {
@@ -193,14 +193,14 @@ func TestSDK_Recovers(t *testing.T) {
 					}
 				}
 			}
-			say(1) // Once it has received this, the client knows both conversations.
+			say(1) // After these messages, the client has a position in both conversations.
 			next := map[string]int{}
 			for heard := 0; heard < len(refs)*(messages+1); {
 				var channel string
 				var offset int
 				h := ann.next(t)
 				if n, _ := fmt.Sscanf(h, "c:%s #%d", &channel, &offset); n < 2 {
-					continue // A subscription.
+					continue // Skip subscription notices.
 				}
 				next[channel]++
 				if offset != next[channel] {
@@ -229,7 +229,7 @@ func TestSDK_ReportsFailedRecovery(t *testing.T) {
 	for ann.next(t) != "c:5 #2 two" {
 	}
 	fx.mu.Lock()
-	fx.logs[ref].events = fx.logs[ref].events[:1] // As after a restore that lost something.
+	fx.logs[ref].events = fx.logs[ref].events[:1] // Simulate a restore from a backup that lacks the latest events.
 	fx.mu.Unlock()
 	ann.cut()
 	for {

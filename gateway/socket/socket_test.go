@@ -42,7 +42,7 @@ func TestWebSocket_Handshake(t *testing.T) {
 				t.Errorf("the status is %d, want %d", status, c.status)
 			}
 			if c.status != 101 {
-				fx.shift.Add(-int64(time.Minute)) // It ends at once, not when its time is over.
+				fx.shift.Add(-int64(time.Minute)) // Move the clock back, so that a timeout cannot close the connection.
 				r.ends()
 			}
 		})
@@ -124,7 +124,7 @@ func TestWebSocket_Framing(t *testing.T) {
 func TestWebSocket_BadFrames(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	session.PingEvery.Set(&fx.policy, time.Hour) // The clock is moved, and no client must be pinged.
+	session.PingEvery.Set(&fx.policy, time.Hour) // Prevent pings when the test advances the clock.
 	good := fx.welcome("good", "")
 	unmasked := wire.AppendFrame(nil, wire.Text, []byte(`{}`))
 	reserved := frame(wire.Text, `{}`)
@@ -162,8 +162,9 @@ func TestWebSocket_BadFrames(t *testing.T) {
 			if code := r.closing(); code != c.code {
 				t.Errorf("the close code is %d, want %d", code, c.code)
 			}
-			fx.shift.Add(-int64(time.Minute))             // The end does not wait for closeGrace,
-			_, _ = r.Write(frame(wire.Close, "\x03\xe8")) // but for the client's answer, if at all.
+			fx.shift.Add(-int64(time.Minute)) // Move the clock back, so that closeGrace cannot expire.
+			// The server must close the connection after this reply at the latest.
+			_, _ = r.Write(frame(wire.Close, "\x03\xe8"))
 			r.ends()
 		})
 	}
@@ -212,7 +213,7 @@ func TestWebSocket_SlowReader(t *testing.T) {
 	}
 	const most, size = 1000, 10 << 10
 	sent := 0
-	for ; fx.server.Connections() == 2 && sent < most; sent++ { // No matter how long it takes.
+	for ; fx.server.Connections() == 2 && sent < most; sent++ { // Keep sending until the server drops a connection.
 		fx.say(ref, strings.Repeat("x", size))
 		fast.resetDeadline()
 		for {
@@ -242,7 +243,7 @@ func TestLimits_MaxConnections(t *testing.T) {
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
-	for { // Until the server has noticed.
+	for { // Retry until the server notices the closed connection.
 		r := fx.dial()
 		if _, err := r.Write([]byte(request + "\r\n")); err != nil {
 			continue
@@ -286,7 +287,7 @@ func TestServer_Run(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer func() { _ = taken.Close() }() // Nothing was sent.
+		defer func() { _ = taken.Close() }() // No data was written, so none can be lost.
 		s, err := New(Config{Hub: fx.hub, Listen: []Listener{{taken.Addr().String(), WebSocket}}})
 		if err != nil {
 			t.Fatal(err)
@@ -307,7 +308,7 @@ func TestServer_Run(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Cleanup(func() { _ = conn.Close() }) // Nothing was sent.
+			t.Cleanup(func() { _ = conn.Close() }) // No data was written, so none can be lost.
 			return a.server.Connections() > 0 && b.server.Connections() > 0
 		})
 	})
@@ -317,7 +318,7 @@ func TestServer_Run(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_ = c.Close() // The test only had to open it.
+		_ = c.Close() // The test only checks that dialing works.
 	})
 }
 
@@ -341,7 +342,7 @@ func TestWebSocket_Drain(t *testing.T) {
 	if code := silent.closing(); code != 3001 {
 		t.Errorf("the close code is %d, want 3001", code)
 	}
-	_ = silent.Close() // It has seen the end.
+	_ = silent.Close() // The test is done with this connection.
 	if err := <-drained; err != nil {
 		t.Error(err)
 	}

@@ -28,7 +28,7 @@ func (fx *fixture) stream() *rawClient {
 	return fx.dialAt(fx.server.Addr(Stream))
 }
 
-// welcomeStream connects as a user over raw TCP, with what they want to recover.
+// welcomeStream connects as a user over raw TCP, and resumes the subscriptions in subs.
 func (fx *fixture) welcomeStream(user string, subs map[string]*protocol.SubscribeRequest) *rawClient {
 	fx.t.Helper()
 	r := fx.stream()
@@ -178,7 +178,8 @@ func TestStream_Pings(t *testing.T) {
 	}
 	for id := range uint32(3) {
 		ping(r)
-		r.write(append([]byte{0}, encoded(pingOf(id+2))...)) // The reply says that the answer was read.
+		// The reply to this command proves that the server has read the pong before it.
+		r.write(append([]byte{0}, encoded(pingOf(id+2))...))
 		if reply := r.reply(); reply.Id != id+2 {
 			t.Fatalf("got %v", reply)
 		}
@@ -306,7 +307,7 @@ func TestStream_SlowReader(t *testing.T) {
 	}
 	const most, size = 1000, 10 << 10
 	sent := uint64(0)
-	for ; fx.server.Connections() == 2 && sent < most; sent++ { // However long it takes.
+	for ; fx.server.Connections() == 2 && sent < most; sent++ { // Keep sending until the server drops a connection.
 		fx.say(ref, strings.Repeat("x", size))
 		fast.resetDeadline()
 		for {
@@ -407,7 +408,7 @@ func TestListen_NormalizesAddresses(t *testing.T) {
 		"127.0.0.1:0": "127.0.0.1", "localhost:0": "localhost", ":0": "127.0.0.1", "0.0.0.0:0": "127.0.0.1", "[::1]:0": "::1",
 	} {
 		if ln, err := net.Listen("tcp", listen); err != nil {
-			continue // This machine does not have it.
+			continue // This machine cannot listen on this address.
 		} else if err := ln.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -425,7 +426,7 @@ func TestListen_NormalizesAddresses(t *testing.T) {
 		if _, n, _ := wire.NextDelimited(b, 1<<10); err != nil || n == 0 || n != len(b) {
 			t.Errorf("%s answers with %q, %v, want one frame", listen, b, err)
 		}
-		_ = c.Close() // The server has sent everything.
+		_ = c.Close() // The test is done with this connection.
 		ws, err := net.Dial("tcp", net.JoinHostPort(dial, port(fx.server.Addr(WebSocket))))
 		if err != nil {
 			t.Fatal(err)
@@ -437,7 +438,7 @@ func TestListen_NormalizesAddresses(t *testing.T) {
 		if _, err := io.ReadFull(ws, head[:]); err != nil || string(head[:]) != "HTTP/1.1 405" {
 			t.Errorf("the other listener of %s answers with %q, %v", listen, head, err)
 		}
-		_ = ws.Close() // It was refused.
+		_ = ws.Close() // The test is done with this connection.
 	}
 }
 

@@ -143,8 +143,8 @@ func TestTLS_PlaintextClientGetsError(t *testing.T) {
 	}
 }
 
-// TLS answers some messages without the session. So a client that never reads could make
-// such answers pile up.
+// The TLS layer replies to some messages without involving the session. These replies must not accumulate without limit
+// if the client never reads.
 func TestTLS_DisconnectsClientThatDoesNotRead(t *testing.T) {
 	t.Parallel()
 	fx := withTLS(t, func(c *Config) { c.Loops = 1 })
@@ -154,8 +154,8 @@ func TestTLS_DisconnectsClientThatDoesNotRead(t *testing.T) {
 		l := (*fx.server.loops.Load())[0]
 		err := l.gnet.Execute(t.Context(), gnet.RunnableFunc(func(context.Context) error {
 			if len(l.conns) > 0 {
-				l.conns[0].send(make([]byte, 256<<10)) // In place of those answers.
-				l.conns[0].pinged = 0                  // The pongs below must not be what ends it.
+				l.conns[0].send(make([]byte, 256<<10)) // Simulate the TLS layer's replies.
+				l.conns[0].pinged = 0                  // Keep the pongs below from causing the disconnect.
 			}
 			done <- len(l.conns) == 0
 			return nil
@@ -163,7 +163,7 @@ func TestTLS_DisconnectsClientThatDoesNotRead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, _ = r.Write(frame(wire.Pong, "")) // The connection may be over.
+		_, _ = r.Write(frame(wire.Pong, "")) // The connection may already be closed.
 		return <-done
 	})
 }
@@ -189,7 +189,7 @@ func TestHTTP_BacklogIsLimitedPerAddress(t *testing.T) {
 		c.addressOf = ratelimit.AddressOf
 		c.MaxPerAddress = 2 * maxBacklog
 	})
-	fx.flood(fx.server.Addr(HTTP), 1, maxBacklog, []byte("POST")) // Nobody serves HTTP yet.
+	fx.flood(fx.server.Addr(HTTP), 1, maxBacklog, []byte("POST")) // The HTTP server has not started yet.
 	waitFor(t, "the end of the flood", func() bool { return fx.count("connections_total") == maxBacklog && fx.server.Connections() == 0 })
 	r := fx.bare(fx.server.Addr(HTTP))
 	r.write([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"))

@@ -16,7 +16,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// waitFor waits for something that another goroutine is about to do.
+// waitFor polls done until it returns true, and fails the test after testTimeout.
 func waitFor(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(testTimeout); !done(); runtime.Gosched() {
@@ -41,7 +41,8 @@ func TestListen_EachLoopAccepts(t *testing.T) {
 
 func TestListen_AddressInUse(t *testing.T) {
 	fx := newFixture(t)
-	s, err := New(Config{Hub: fx.hub, Listen: []Listener{{fx.addr(), WebSocket}}}) // Its sockets would share theirs.
+	// The second server must not silently share the first server's port.
+	s, err := New(Config{Hub: fx.hub, Listen: []Listener{{fx.addr(), WebSocket}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +70,7 @@ func TestListen_AllAddressKinds(t *testing.T) {
 			t.Errorf("%s: %v", listen, err)
 			continue
 		}
-		_ = c.Close() // The test only had to open it.
+		_ = c.Close() // The test only checks that dialing works.
 	}
 }
 
@@ -89,7 +90,7 @@ func TestLimits_PerAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = other.Close() }() // Nothing was written that could be lost.
+	defer func() { _ = other.Close() }() // No data was written, so none can be lost.
 	waitFor(t, "a third connection, of another address", func() bool { return fx.server.Connections() == 3 })
 	if err := second.Close(); err != nil {
 		t.Fatal(err)
@@ -135,8 +136,8 @@ func TestUnauthenticated_AreEvicted(t *testing.T) {
 	waitFor(t, "no unauthenticated connections", func() bool { return fx.server.unauthenticated.Load() == 0 })
 }
 
-// flood opens connections from many addresses, more than there is room for. Each sends
-// only says.
+// flood opens the given number of connections from each of several addresses. Every connection sends says and then
+// stays idle.
 func (fx *fixture) flood(to net.Addr, addresses, each int, says []byte) {
 	fx.t.Helper()
 	for i := range addresses * each {
@@ -145,8 +146,8 @@ func (fx *fixture) flood(to net.Addr, addresses, each int, says []byte) {
 		if err != nil {
 			fx.t.Fatal(err)
 		}
-		fx.t.Cleanup(func() { _ = c.Close() }) // It may be closed by now.
-		_, _ = c.Write(says)                   // As above.
+		fx.t.Cleanup(func() { _ = c.Close() }) // The connection may already be closed.
+		_, _ = c.Write(says)                   // The connection may already be closed.
 	}
 }
 
@@ -167,7 +168,7 @@ func TestUnauthenticated_DoNotBlockClients(t *testing.T) {
 				c.Now = func() time.Time { return start } // Only eviction may close a connection, not a timeout.
 			})
 			fx.flood(fx.server.Addr(WebSocket), 17, 10, nil)
-			slow := fx.upgrade() // It needs more time than the others.
+			slow := fx.upgrade() // This client authenticates only after two more floods.
 			fx.flood(fx.server.Addr(WebSocket), 17, 10, nil)
 			fx.flood(fx.server.Addr(Stream), 17, 10, nil)
 			slow.write(frame(wire.Text, `{"id":1,"connect":{"token":"slow"}}`))
@@ -175,13 +176,13 @@ func TestUnauthenticated_DoNotBlockClients(t *testing.T) {
 				t.Errorf("the client that needed more time got %q", b)
 			}
 			fx.welcome("ann", "")
-			from := &net.TCPAddr{IP: net.IPv4(127, 0, 1, 3)} // Where some of them are.
+			from := &net.TCPAddr{IP: net.IPv4(127, 0, 1, 3)} // The flood also uses this address.
 			c, err := (&net.Dialer{LocalAddr: from}).Dial("tcp", fx.addr())
 			if err != nil {
 				t.Fatal(err)
 			}
 			beside := &rawClient{t, c, bufio.NewReader(c)}
-			defer func() { _ = c.Close() }() // Its answer was read.
+			defer func() { _ = c.Close() }() // The test is done with this connection.
 			beside.write([]byte(request + "\r\n"))
 			if status := beside.response(); status != 101 {
 				t.Errorf("the status is %d, want 101", status)
@@ -243,7 +244,7 @@ func TestUnauthenticated_HandshakesShareMemoryBudget(t *testing.T) {
 func TestWebSocket_Pings(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	session.PingEvery.Set(&fx.policy, time.Hour) // The clock is moved, and no client must be pinged.
+	session.PingEvery.Set(&fx.policy, time.Hour) // Prevent pings when the test advances the clock.
 	t.Run("of pings that arrive together, the last is answered", func(t *testing.T) {
 		r := fx.welcome("ann", "")
 		var all []byte
@@ -262,7 +263,7 @@ func TestWebSocket_Pings(t *testing.T) {
 				t.Fatalf("got %d %q, want a pong", op, b)
 			}
 		}
-		if pongs > 5 { // As many as there were reads.
+		if pongs > 5 { // The server sends one pong per read.
 			t.Errorf("there were %d pongs", pongs)
 		}
 	})

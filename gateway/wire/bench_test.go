@@ -11,8 +11,7 @@ import (
 	"kith/actors/pb"
 )
 
-// sentence is the message that benchmarks carry. It has the length of a typical chat
-// message.
+// sentence returns the content that the benchmarks send. It has the length of a typical chat message.
 func sentence() *pb.Content {
 	return pb.TextContent("See you at the station at half past six, I'll bring the tickets.")
 }
@@ -156,7 +155,7 @@ func BenchmarkMask(b *testing.B) {
 	}
 }
 
-// BenchmarkSkip measures what a skipped message costs the event loop.
+// BenchmarkSkip measures the cost of skipping an oversize message.
 func BenchmarkSkip(b *testing.B) {
 	for _, p := range []Protocol{JSON, Protobuf} {
 		b.Run(p.String(), func(b *testing.B) {

@@ -176,8 +176,8 @@ func FuzzProtobufCommands(f *testing.F) {
 
 var exponent = regexp.MustCompile(`[0-9][eE]`)
 
-// FuzzUnmarshalJSON checks that protojson reads the same message, and refuses what
-// UnmarshalJSON refuses, except for the differences that UnmarshalJSON documents.
+// FuzzUnmarshalJSON checks that UnmarshalJSON and protojson accept the same inputs and decode them to the same message,
+// apart from the differences that UnmarshalJSON documents.
 func FuzzUnmarshalJSON(f *testing.F) {
 	types := []proto.Message{
 		&pb.SendRequest{}, &pb.HistoryRequest{}, &pb.ChangeGroupRequest{}, &pb.CreateGroupRequest{}, &pb.DeleteRequest{}, &pb.HistoryResponse{},
@@ -190,7 +190,8 @@ func FuzzUnmarshalJSON(f *testing.F) {
 	f.Add([]byte(`{"user_ids":["a","b"],"join_rule":1}`), uint8(3))
 	f.Add([]byte(`{"seqs":[1,"2",3]}`), uint8(4))
 	f.Add([]byte(`{"events":[{"body":{"seq":3},"seq":4,"type":"MessageRevoked","by":"x"}],"more_after":true}`), uint8(5))
-	f.Add([]byte(`{"events":[{}]}`), uint8(5)) // This was once read as an event without a type and written as one with another type.
+	// Regression: an event without a type was encoded again with a different type.
+	f.Add([]byte(`{"events":[{}]}`), uint8(5))
 	f.Fuzz(func(t *testing.T, text []byte, which uint8) {
 		m := types[int(which)%len(types)].ProtoReflect().New().Interface()
 		other := m.ProtoReflect().New().Interface()

@@ -162,8 +162,7 @@ func randomScalar(r *rand.Rand, f protoreflect.FieldDescriptor) protoreflect.Val
 	return protoreflect.ValueOfUint64(bits)
 }
 
-// hasEvent reports whether a type is an Event or contains one. AppendJSON writes those
-// differently from protojson.
+// hasEvent reports whether a type is or contains an Event. AppendJSON encodes events differently from protojson.
 func hasEvent(d protoreflect.MessageDescriptor) bool {
 	if d.Name() == "Event" {
 		return true

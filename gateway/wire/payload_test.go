@@ -25,9 +25,8 @@ func allocated(f func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// lists yields, for each list field that a message or the messages in it have, a
-// request that contains only that list: in JSON and in protobuf, with the shortest
-// possible elements.
+// lists yields one request for each repeated field of a message, including nested fields. The request contains only
+// that field, with many minimal elements, and is encoded as both JSON and protobuf.
 func lists(d protoreflect.MessageDescriptor, open, end string, wrap func([]byte) []byte, depth int, yield func(name, json string, proto []byte)) {
 	const elements = 100_000
 	for i := range d.Fields().Len() {

@@ -10,8 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// FuzzProto checks that the library reads and writes the same bytes in the same way, or
-// refuses them too.
+// FuzzProto checks that this package and the protobuf library accept the same inputs, and decode and encode them
+// identically.
 func FuzzProto(f *testing.F) {
 	types := []proto.Message{&pb.SendRequest{}, &pb.HistoryRequest{}, &pb.CreateGroupRequest{}, &pb.DeleteRequest{}, &pb.HistoryResponse{}, &pb.MessageEdited{}}
 	for i, text := range protoCases() {

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// proxyHeader returns a PROXY protocol header. rest is what follows the signature, in
-// hex.
+// proxyHeader returns a PROXY protocol header. rest is the hex encoding of the bytes after the signature.
 func proxyHeader(rest string) []byte {
 	b, err := hex.DecodeString(strings.ReplaceAll("0d0a0d0a 000d0a51 5549540a"+rest, " ", ""))
 	if err != nil {

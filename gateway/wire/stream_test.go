@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// streamResult is what NextDelimited returned for a stream: frames and perhaps an error.
+// streamResult holds the frames and the error, if any, that NextDelimited returned for a stream.
 type streamResult struct {
 	frames [][]byte
 	err    *Error
@@ -56,7 +56,7 @@ var streamCases = []struct {
 	name     string
 	stream   []byte
 	frames   int
-	code     uint16 // of the error; 0 without tooLarge means no error
+	code     uint16 // the error's code; 0 without tooLarge means no error
 	tooLarge bool
 }{
 	{name: "nothing"},
@@ -110,7 +110,7 @@ func TestStream_LengthPrefixDoesNotAllocate(t *testing.T) {
 		}
 		want := 0.0
 		if _, _, err := NextDelimited(stream, 64<<10); err != nil {
-			want = 5 // The text of the error needs them.
+			want = 5 // Formatting the error message allocates.
 		}
 		if n := testing.AllocsPerRun(100, next); n > want {
 			t.Errorf("a stream of %d bytes costs %v allocations", len(stream), n)
@@ -156,7 +156,7 @@ func TestStream_LastFrameHasReason(t *testing.T) {
 }
 
 func TestStream_SharesWebSocketBytes(t *testing.T) {
-	for _, size := range []int{1, 200, 70_000} { // Their headers differ in size.
+	for _, size := range []int{1, 200, 70_000} { // Each size has a different WebSocket header length.
 		e := anEvent()
 		e.By = strings.Repeat("x", size)
 		for _, p := range []Payload{JSONPayload, ProtoPayload} {

@@ -11,7 +11,7 @@ import (
 	"unsafe"
 )
 
-// decodeResult is what a Decoder returned for a stream: messages and perhaps an error.
+// decodeResult holds the messages and the error, if any, that a Decoder returned for a stream.
 type decodeResult struct {
 	messages []Message
 	err      *Error

@@ -10,7 +10,7 @@ import (
 func TestExpired_SparesNamedAndLastGoodBackups(t *testing.T) {
 	now := time.Now()
 	config := Config{Keep: 2, MaxAge: 30 * time.Hour}
-	// A backup is its age in hours, and optionally a property.
+	// Each backup is written as its age in hours, optionally followed by a property, as in "1,named".
 	for _, c := range []struct {
 		backups, want string
 		onPeer        time.Time

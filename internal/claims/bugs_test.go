@@ -13,7 +13,7 @@ import (
 
 // bugs has hooks that misuse data, for the fault "bug NAME".
 var bugs = map[string]entity.Part{
-	// It copies each message into a row that the selection of ads reads.
+	// This hook copies each message into a row that ad selection reads.
 	"log-messages": entity.After(func(tx *entity.Tx, sent *pb.MessageSent) error {
 		topics := entity.OneRow[pb.ChannelTopic]()
 		row := topics.Edit(tx)

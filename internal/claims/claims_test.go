@@ -22,7 +22,7 @@ const missingClaims = 5
 // outside the repository.
 const policyFiles = "../../../shared/seeds/*.txt"
 
-// browserTests is the Test of the claims about the web client.
+// browserTests is the value of Claim.Test for claims about the web client.
 const browserTests = "web/test/claims.test.mjs"
 
 var profiles = []string{"kaliu", "baba", "easemob", "chatters"}

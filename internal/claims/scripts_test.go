@@ -193,7 +193,8 @@ func (s *script) do(line string) string {
 	return ""
 }
 
-// enable turns on a setting. A script has no services, so it sets what a server derives from their configuration.
+// enable turns on a setting. Scripts run without services, so enable directly sets the policy values that a server
+// would derive from the services' configuration.
 func (s *script) enable(setting string) {
 	claimstest.RequireNamed(s.t, setting)
 	if setting == "assistants" {

@@ -35,7 +35,7 @@ func write(t testing.TB, text string) string {
 	return path
 }
 
-// value is that of a key of a policy.
+// value returns the value of a policy key.
 func value(p policy.Policy, key string) any { return policy.KeyOf(key).Value(&p) }
 
 func TestLoad_DefaultsToDemoTenantOnLoopback(t *testing.T) {
@@ -323,7 +323,7 @@ func TestLoad_ReportsAllErrors(t *testing.T) {
 	}
 }
 
-// Whoever reads a token is its user.
+// An eavesdropper can use a token to impersonate its user, so public listeners require TLS.
 func TestValidate_RejectsPlaintextTokens(t *testing.T) {
 	for _, address := range []string{":8000", "0.0.0.0:8000", "[::]:8000", "192.0.2.1:8000", "example.org:8000"} {
 		for _, key := range []string{"listen.ws", "listen.tcp", "listen.http"} {
@@ -378,7 +378,7 @@ func TestKeys_ConfiguredOrGenerated(t *testing.T) {
 	}
 }
 
-// Each field of the configuration can be set, and the shape of a tag is a key's.
+// Every configuration field must have a well-formed key in its toml tag, and a type that the decoder supports.
 func TestDecode_SupportsEveryField(t *testing.T) {
 	var walk func(reflect.Value)
 	walk = func(v reflect.Value) {
@@ -386,7 +386,7 @@ func TestDecode_SupportsEveryField(t *testing.T) {
 			f := v.Type().Field(i)
 			tag := f.Tag.Get("toml")
 			switch {
-			// Their keys are not fields.
+			// Policy keys are not struct fields.
 			case tag == "-",
 				f.Type == reflect.TypeFor[policy.Policy](),
 				f.Type == reflect.TypeFor[policy.PremiumLimits](),
@@ -398,14 +398,14 @@ func TestDecode_SupportsEveryField(t *testing.T) {
 			case f.Type.Kind() == reflect.Map:
 				walk(reflect.New(f.Type.Elem()).Elem())
 			default:
-				assign(v.Field(i), "1", tag) // Panics on a kind that it does not know.
+				assign(v.Field(i), "1", tag) // assign panics on an unsupported type.
 			}
 		}
 	}
 	walk(reflect.ValueOf(&Config{}).Elem())
 }
 
-// FuzzFile wants no panic, and that what is accepted is valid.
+// FuzzFile checks that parsing never panics, and that every accepted configuration is valid.
 func FuzzFile(f *testing.F) {
 	f.Add(full)
 	f.Add("tenants = 1")

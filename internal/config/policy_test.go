@@ -17,7 +17,7 @@ func valueText(key string, value any) string {
 	return strings.Trim(setting{name: key, value: reflect.ValueOf(value)}.toml(), `"`)
 }
 
-// policyTable is the documentation of all keys.
+// policyTable returns the reference page for all policy keys.
 func policyTable() string {
 	var b strings.Builder
 	b.WriteString(`# Policy reference
@@ -39,7 +39,7 @@ The Default column shows the base value, followed by any profiles that use a dif
 		switch _, isSwitch := least.(bool); {
 		case isSwitch:
 			bounds = ""
-		case !isBytes(k.Name): // Those have units of their own.
+		case !isBytes(k.Name): // Byte sizes already include their unit.
 			bounds = strings.TrimSpace(bounds + " " + k.Unit)
 		}
 		values := valueText(k.Name, k.In(""))
@@ -65,8 +65,7 @@ func TestPolicy_DocumentedKeysMatchDeclarations(t *testing.T) {
 	}
 }
 
-// What the users of each product have been promised, and what a profile must
-// not lose by an edit of a usual value.
+// Each profile must keep the values that its product promises to users, even if the base defaults change.
 func TestPolicy_ProfilesMatchTheirProducts(t *testing.T) {
 	for _, c := range []struct {
 		key                            string
@@ -101,7 +100,7 @@ func TestPolicy_RejectsUnworkableValues(t *testing.T) {
 	for _, c := range []struct {
 		profile string
 		change  map[string]any
-		want    string // in the error; empty: it is valid
+		want    string // a substring of the error; empty if the input is valid
 	}{
 		{"dev", map[string]any{"request_window": 23 * time.Hour}, "request_window is 23h0m0s; it must be from 24h0m0s to 720h0m0s"},
 		{"dev", map[string]any{"request_window": policy.Unlimited}, "request_window is unlimited;"},

@@ -10,10 +10,11 @@ import (
 // leadsOutside matches the settings that may name another server.
 var leadsOutside = regexp.MustCompile(`url|server|issuer|endpoint|host|addr|directory|key_file|breached|proxy|account_sid`)
 
-// nobodyElse has those of them that name nobody who gets people's data, or only complete another one.
+// nobodyElse matches the exceptions to leadsOutside: settings that name no recipient of personal data, or that only
+// supplement another setting.
 var nobodyElse = regexp.MustCompile(`^public_url$|^calls\.public_address$|^payments\.fake_url$|^tracing\.endpoint$|^tls\.acme_directory$|sign_in\.url$|secret_key_file$|(translator|transcriber|moderation|assistants\.demo)\.key_file$`)
 
-// eachText calls f with the key of each setting that is a text, and with a configuration in which only that is set.
+// eachText calls f for each string setting, with its key and a configuration in which only that setting is set.
 func eachText(of reflect.Type, key string, build func(reflect.Value) Config, f func(key string, c Config)) {
 	switch of.Kind() {
 	case reflect.String:

@@ -32,8 +32,7 @@ var configSources = []string{
 	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go", "../backup/config.go", "../../gateway/httpapi/tiles.go",
 }
 
-// documented returns what the comments say about each field, by "package.Type.Field", and
-// the key of each field's name.
+// documented returns each field's doc comment, keyed by "package.Type.Field", and its TOML key, keyed by field name.
 func documented(t *testing.T) (comments, keys map[string]string) {
 	t.Helper()
 	comments, keys = map[string]string{}, map[string]string{}
@@ -114,7 +113,7 @@ type templateWriter struct {
 
 var goName = regexp.MustCompile(`\b[A-Z][A-Za-z0-9]+\b`)
 
-// about writes a comment, in which keys are called as they are in the file.
+// about writes text as a TOML comment, replacing Go field names with their TOML keys.
 func (w templateWriter) about(text string) {
 	text = goName.ReplaceAllStringFunc(text, func(name string) string {
 		if key, ok := w.keys[name]; ok && key != "-" && !plainWords[name] {
@@ -127,7 +126,7 @@ func (w templateWriter) about(text string) {
 	}
 }
 
-// plainWords are names of fields that are also words, or names of other things.
+// plainWords lists the field names that about must not replace, because comments also use them as ordinary words.
 var plainWords = map[string]bool{
 	"HTTP":    true,
 	"TCP":     true,
@@ -143,8 +142,7 @@ var plainWords = map[string]bool{
 	"Policy":  true,
 }
 
-// section writes a section and those in it. The keys of policies are written by
-// policyTemplate.
+// section writes a section and its subsections. Policy keys are written by policyTemplate.
 func (w templateWriter) section(of reflect.Type, s section) {
 	if of == reflect.TypeFor[policy.Policy]() {
 		return
@@ -162,7 +160,7 @@ func (w templateWriter) section(of reflect.Type, s section) {
 	}
 }
 
-// typeOfSection is the struct that a section is.
+// typeOfSection returns the struct type of the section with the given key.
 func typeOfSection(of reflect.Type, key string) reflect.Type {
 	last := key[strings.LastIndexByte(key, '.')+1:]
 	for i := range of.NumField() {
@@ -187,7 +185,7 @@ func TestTemplate_MatchesCode(t *testing.T) {
 	}
 }
 
-// uncomment takes the # from what are settings.
+// uncomment removes the leading # from each commented-out setting.
 func uncomment(text string) string {
 	return regexp.MustCompile(`(?m)^#([a-z])`).ReplaceAllString(text, "$1")
 }
@@ -215,7 +213,7 @@ func TestTemplate_IsValidAndHasAllDefaults(t *testing.T) {
 	}
 }
 
-// normal makes empty lists none.
+// normal replaces empty lists with nil, so that configurations can be compared.
 func normal(c Config) Config {
 	none := func(lists ...*[]string) {
 		for _, list := range lists {

@@ -23,7 +23,7 @@ func newDataDir(t *testing.T, set ...string) Config {
 	return c
 }
 
-// openAndClose does to the data directory what a server's start does.
+// openAndClose unlocks and opens the data directory as a starting server does, and then closes the store.
 func openAndClose(t *testing.T, c Config) error {
 	if err := c.UnlockOrCreate(t.Context()); err != nil {
 		return err

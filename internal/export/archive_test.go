@@ -75,7 +75,7 @@ func (s *testServer) say(who string, in uint64, text string) uint64 {
 	return do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: in, Content: content}).Seq
 }
 
-// exportFor returns the files of somebody's copy, by path.
+// exportFor returns the files of a user's data export, keyed by path.
 func (s *testServer) exportFor(who, language string) map[string]string {
 	s.t.Helper()
 	var out bytes.Buffer
@@ -131,13 +131,13 @@ func TestExport_IncludesSavedMessagesAndFolders(t *testing.T) {
 	}
 }
 
-// hostile are texts that would do harm if a page or a path contained them as they are.
+// hostile lists texts that are dangerous if they appear unescaped in an HTML page or a file path.
 var hostile = []string{
 	`<script>alert(1)</script>`, `"><img src=x onerror=alert(1)>`, `' onmouseover='alert(1)`, `</title></style><iframe src=//evil.example>`,
 	`../../../etc/passwd`, `=HYPERLINK("http://evil.example")`, "\u202egnp.exe", `&lt;script&gt;`, `<!--`, `{{.}}`,
 }
 
-// Names, titles and texts are written by others, who may want to harm whoever opens the copy.
+// Other users control names, titles and message texts, and could use them to attack the user who opens the export.
 func TestExport_EscapesUserText(t *testing.T) {
 	s := newTestServer(t)
 	for _, who := range []string{"ann", "eve"} {
@@ -172,7 +172,8 @@ func TestExport_EscapesUserText(t *testing.T) {
 				t.Errorf("%s has the tag <%s>", name, tag[1])
 			}
 		}
-		unquoted := regexp.MustCompile(`>[^<]*<`).ReplaceAllString(content, "><") // Texts may say anything.
+		// Remove the text between tags, which may contain anything.
+		unquoted := regexp.MustCompile(`>[^<]*<`).ReplaceAllString(content, "><")
 		if found := attributes.FindString(unquoted); found != "" {
 			t.Errorf("%s has the attribute%s", name, found)
 		}
@@ -241,7 +242,7 @@ func TestExport_OmitsOthersPrivateData(t *testing.T) {
 	}
 }
 
-// Whoever has many messages gets them in pages, each message once and in order.
+// A long conversation is split into pages that contain each message once and in order.
 func TestExport_PaginatesMessages(t *testing.T) {
 	s := newTestServer(t)
 	do[*pb.ConnectDeviceResponse](s, "ann", "Devices.Connect", &pb.ConnectDeviceRequest{})
@@ -308,7 +309,7 @@ func TestExport_ManifestMatchesFiles(t *testing.T) {
 	}
 }
 
-// A copy that was stopped while somebody downloads it cannot be opened, also not in part.
+// An export that is interrupted during the download must not be a readable archive, even in part.
 func TestExport_InterruptedArchiveCannotBeOpened(t *testing.T) {
 	s := newTestServer(t)
 	do[*pb.ConnectDeviceResponse](s, "ann", "Devices.Connect", &pb.ConnectDeviceRequest{})

@@ -11,7 +11,7 @@ import (
 	"kith/internal/export"
 )
 
-// A badBlock is a disk on which the row with a text cannot be read.
+// badBlock is a Reader that fails on any row that contains text.
 type badBlock struct {
 	entity.Reader
 	text string
@@ -52,7 +52,7 @@ func TestExport_ReportsCorruptTribeDescription(t *testing.T) {
 	s.wantDamage("tulips")
 }
 
-// wantDamage writes ann's copy while the rows with a text cannot be read.
+// wantDamage checks that ann's export fails if the rows that contain text are unreadable.
 func (s *testServer) wantDamage(text string) {
 	s.t.Helper()
 	pol, _ := policy.Profile("dev")

@@ -12,17 +12,17 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"kith/actors/entity"
-	_ "kith/actors/feature" // It has the tables.
+	_ "kith/actors/feature" // Registers the tables.
 	"kith/actors/pb"
 	"kith/internal/legal"
 )
 
-// Who adds a table or a field also says in Russian and Chinese what it is called.
+// Every exported table and field needs a label in Russian and Chinese.
 func TestTranslations_AreComplete(t *testing.T) {
 	words := map[string]bool{"yes": true}
 	protoregistry.GlobalTypes.RangeMessages(func(m protoreflect.MessageType) bool {
 		table, _ := proto.GetExtension(m.Descriptor().Options(), pb.E_Table).(*pb.Table)
-		// The log, and what is about the conversation.
+		// Skip tables that are not exported, and a conversation's log and metadata.
 		if table.GetExport() == "" ||
 			strings.HasPrefix(table.Export, "conversations/") && !entity.ExportedElsewhere(table) {
 			return true

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
-	_ "kith/actors/feature" // It declares the policy keys that tables name.
+	_ "kith/actors/feature" // Declares the policy keys that tables refer to.
 	"kith/actors/pb"
 	"kith/actors/policy"
 )
@@ -43,7 +43,7 @@ func TestTerms_CompleteInEveryLanguage(t *testing.T) {
 	}
 }
 
-// Who adds a table also says in Russian and Chinese what it is for.
+// Every table needs a description in Russian and Chinese.
 func TestDataInventory_PurposesAreTranslated(t *testing.T) {
 	for _, language := range []string{"ru", "zh"} {
 		translate := Translator(language)
@@ -103,7 +103,7 @@ func TestLoad_OperatorDirectory(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		files map[string]string
-		want  string // in the error; empty: it is valid
+		want  string // a substring of the error; empty if the input is valid
 	}{
 		{
 			"two versions",

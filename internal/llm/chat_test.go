@@ -24,12 +24,12 @@ import (
 
 const (
 	key = "sk-the-key"
-	// secret is what misbehaving servers say. It must be in no error.
+	// secret is a text that misbehaving servers send. It must never appear in an error.
 	secret = "what-the-provider-said"
 )
 
-// connect returns a client of a fake model. When the test ends, the server waits for its handlers: so each test also
-// checks that the client has hung up.
+// connect returns a client of a fake model. The server waits for its handlers when the test ends, so every test also
+// checks that the client disconnects.
 func connect(t *testing.T, s *fake.Server, l llm.Limits) *llm.Client {
 	t.Helper()
 	s.Key = key
@@ -79,7 +79,7 @@ const (
 	done     = "data: [DONE]\n\n"
 )
 
-// streams sends a beginning, and then the rest again and again until the client hangs up. Without a rest it ends.
+// streams returns a handler that sends beginning, and then repeats rest[0], if given, until the client disconnects.
 func streams(beginning string, rest ...string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
@@ -111,7 +111,7 @@ func hangsUp(after http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// sameError compares errors, and checks that nothing of the provider is in them.
+// sameError checks that got matches want and contains no text from the provider.
 func sameError(t *testing.T, got, want error) {
 	t.Helper()
 	var f, wanted *llm.ProviderError
@@ -215,7 +215,7 @@ func TestChat_MisbehavingServers(t *testing.T) {
 
 func TestChat_RejectsHugeLine(t *testing.T) {
 	var sent atomic.Int64
-	t.Cleanup(func() { // After the server has ended.
+	t.Cleanup(func() { // This runs after the server has stopped.
 		if sent.Load() > 64<<20 {
 			t.Errorf("the server could send %d bytes, want only what fits into buffers", sent.Load())
 		}
@@ -338,7 +338,7 @@ func TestChat_ThousandConcurrentStreams(t *testing.T) {
 func TestChat_StripsInvisibleCharacters(t *testing.T) {
 	bodies := make(chan string, 1)
 	c := connect(t, scripted(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // A part fails the test.
+		body, _ := io.ReadAll(r.Body) // A truncated body fails the check below.
 		bodies <- string(body)
 	}), llm.Limits{})
 	req := question("he\U000E0062\U000E0061\U000E0064\U000E0100llo ❤️ \\udb40\\udc62")

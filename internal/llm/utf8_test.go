@@ -6,7 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// FuzzUTF8Joiner checks that a text is valid wherever it is split, and the same as package json makes of the whole.
+// FuzzUTF8Joiner checks that a JSON string that is split at any point decodes to valid UTF-8, and to the same text that
+// package json returns for the whole string.
 func FuzzUTF8Joiner(f *testing.F) {
 	f.Add(`a\ud83d`, `\ude00\n\"\/\u00e9`)
 	f.Add("\xe4\xb8", "\x96")

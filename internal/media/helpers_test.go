@@ -15,10 +15,10 @@ import (
 	"testing"
 )
 
-// canary is in all metadata that the tests make.
+// canary is a marker that the tests put into all metadata.
 const canary = "CANARY"
 
-// The colours of the quarters of every image, in the order in which one reads.
+// The colors of each test image's quadrants: top left, top right, bottom left, bottom right.
 var (
 	red, green  = color.NRGBA{255, 0, 0, 255}, color.NRGBA{0, 255, 0, 255}
 	blue, white = color.NRGBA{0, 0, 255, 255}, color.NRGBA{255, 255, 255, 255}
@@ -40,7 +40,7 @@ func sample(t testing.TB, name string) []byte {
 	return b
 }
 
-// quarters draws an image, with grain that makes it as hard to compress as a photo.
+// quarters draws an image with four colored quadrants. Noise makes it as hard to compress as a photo.
 func quarters(width, height int, colours [4]color.NRGBA) *image.NRGBA {
 	m := image.NewNRGBA(image.Rect(0, 0, width, height))
 	random := rand.New(rand.NewPCG(1, 2))
@@ -66,7 +66,7 @@ func asPNG(t testing.TB, m image.Image) []byte {
 	return b.Bytes()
 }
 
-// asGIF has one frame for each rectangle, on a screen of 96 × 64 pixels.
+// asGIF returns a GIF of 96 × 64 pixels with one frame for each rectangle.
 func asGIF(t testing.TB, frames ...image.Rectangle) []byte {
 	palette := color.Palette{red, green, blue, white}
 	g := &gif.GIF{LoopCount: 3, Config: image.Config{Width: 96, Height: 64, ColorModel: palette}}
@@ -96,7 +96,7 @@ func exif(orientation int) []byte {
 		"\x01\x00" + "\x1c\x00\x07\x00\x06\x00\x00\x00\x44\x00\x00\x00" + "\x00\x00\x00\x00" + canary + "\x00")
 }
 
-// profile looks like a colour profile to those who do not apply it.
+// profile is a fake ICC color profile: a plausible header followed by filler.
 var profile = []byte("\x00\x00\x00\x41appl\x04\x00\x00\x00mntrRGB XYZ " + strings.Repeat("p", 41))
 
 func deflate(t testing.TB, data []byte) []byte {
@@ -127,7 +127,7 @@ func riff(name string, parts ...[]byte) []byte {
 
 func asWebP(chunks ...[]byte) []byte { return riff("RIFF", []byte("WEBP"), slices.Concat(chunks...)) }
 
-// withOrientation returns an image of each format that can have one.
+// withOrientation returns an image with the given Exif orientation in each format that supports one.
 func withOrientation(t testing.TB, orientation int) map[string][]byte {
 	m := quarters(480, 320, upright)
 	return map[string][]byte{
@@ -137,7 +137,7 @@ func withOrientation(t testing.TB, orientation int) map[string][]byte {
 	}
 }
 
-// plainAndDirty returns pairs of an image and the same with all the metadata that it can have.
+// plainAndDirty returns pairs of images: one without metadata, and a copy with every kind of metadata for its format.
 func plainAndDirty(t testing.TB) map[string][2][]byte {
 	const archive = "PK\x03\x04" + canary + "<script>"
 	text := []byte(canary + "!") // Its length is odd.

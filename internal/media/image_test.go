@@ -66,7 +66,7 @@ func wantQuarters(t *testing.T, m image.Image, width, height int, want [4]color.
 	}
 }
 
-// shown returns what the thumbnails of a file are made of, even if it is too small to get any.
+// shown returns the decoded image from which thumbnails are made, even if the file is too small to get thumbnails.
 func shown(t *testing.T, file []byte) *image.RGBA {
 	t.Helper()
 	in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
@@ -112,7 +112,7 @@ func TestImage_StripsOnlyMetadata(t *testing.T) {
 }
 
 func TestImage_KeepsOrientation(t *testing.T) {
-	// By what Exif says of the stored first row and first column.
+	// Each comment names the sides on which Exif displays the first stored row and the first stored column.
 	for orientation, want := range map[int][4]color.NRGBA{
 		1: upright,                   // top, left
 		2: {green, red, white, blue}, // top, right
@@ -122,7 +122,7 @@ func TestImage_KeepsOrientation(t *testing.T) {
 		6: {blue, red, white, green}, // right, top
 		7: {white, green, blue, red}, // right, bottom
 		8: {green, white, red, blue}, // left, bottom
-		9: upright,                   // means nothing
+		9: upright,                   // invalid, so ignored
 	} {
 		for format, file := range withOrientation(t, orientation) {
 			t.Run(fmt.Sprint(format, orientation), func(t *testing.T) {
@@ -135,7 +135,7 @@ func TestImage_KeepsOrientation(t *testing.T) {
 				}
 				decode(t, got.image)
 				wantQuarters(t, shown(t, got.image), got.Width, got.Height, want)
-				if format != "webp" { // That one is too small for thumbnails.
+				if format != "webp" { // The WebP sample is too small for thumbnails.
 					size := fit(image.Pt(got.Width, got.Height), SmallSide)
 					wantQuarters(t, decode(t, got.small), size.X, size.Y, want)
 				}
@@ -193,7 +193,7 @@ func TestThumbnail_MadeForHighlyCompressedImage(t *testing.T) {
 
 func TestThumbnail_KeepsFirstFrameOffset(t *testing.T) {
 	wantQuarters(t, shown(t, asGIF(t, image.Rect(48, 32, 96, 64))), 96, 64, [4]color.NRGBA{3: white})
-	moved := patch(sample(t, "animated.webp"), 24, "\xbf\x00\x00\x7f\x00\x00") // to 192 × 128
+	moved := patch(sample(t, "animated.webp"), 24, "\xbf\x00\x00\x7f\x00\x00") // Enlarge the canvas to 192 × 128.
 	moved = patch(moved, bytes.Index(moved, []byte("ANMF"))+8, "\x30\x00\x00\x20\x00\x00")
 	if m := shown(t, moved); m.RGBAAt(95, 63).A != 0 || m.RGBAAt(96, 64) != color.RGBA(red) || m.RGBAAt(191, 127) != color.RGBA(white) {
 		t.Error("the frame of the WebP is not in the last quarter")
@@ -338,7 +338,8 @@ func TestImage_AllocatesWithinReservation(t *testing.T) {
 		}
 		reserved := p.decoderBytes + thumbnailMemory(p.size)
 		used := allocated(func() { _, err = (&Cleaner{MemoryBytes: reserved}).Image(t.Context(), io.Discard, in.r, in.size) })
-		if used > reserved || used < reserved/4 || err != nil && name != "progressive" { // That one lies about its size.
+		// The progressive sample declares a false size, so it may fail.
+		if used > reserved || used < reserved/4 || err != nil && name != "progressive" {
 			t.Errorf("%s: %d KiB were allocated (%v), want up to the %d that were reserved", name, used>>10, err, reserved>>10)
 		}
 	}
@@ -391,7 +392,7 @@ func TestImage_RecoversDecoderPanic(t *testing.T) {
 	}
 }
 
-// gate is a writer that waits until it is closed.
+// gate is a writer that blocks until its channel open is closed.
 type gate struct {
 	open    chan struct{}
 	reached chan struct{}
@@ -421,7 +422,7 @@ func TestScheduler_BoundsWaitForResources(t *testing.T) {
 			if len(g.reached) != 2 || len(results) < count-maxWaiting {
 				t.Errorf("%s: %d are at work and %d refused, want 2 and at least %d", name, len(g.reached), len(results), count-maxWaiting)
 			}
-			time.Sleep(2*maxWait + time.Second) // The clock is not real.
+			time.Sleep(2*maxWait + time.Second) // The clock is simulated.
 			close(g.open)
 			all.Wait()
 			for n := range count {
@@ -457,7 +458,7 @@ func FuzzImage(f *testing.F) {
 	})
 }
 
-// BenchmarkImage cleans a photo of 12 megapixels that is turned, and a screenshot of a phone.
+// BenchmarkImage cleans a rotated 12-megapixel photo and a phone screenshot.
 func BenchmarkImage(b *testing.B) {
 	for name, file := range map[string][]byte{
 		"photo":      insert(asJPEG(b, quarters(4032, 3024, upright)), 2, segment(markExif, exifPrefix+string(exif(6)))),
@@ -538,7 +539,7 @@ func TestScheduler_WaitingImageHoldsNoProfile(t *testing.T) {
 	}
 }
 
-// 128 MiB is what a server with 512 MiB has for images.
+// A server with 512 MiB of memory has 128 MiB for image processing.
 func TestScheduler_SmallServerAcceptsOrdinaryPhotos(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

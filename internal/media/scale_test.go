@@ -8,7 +8,7 @@ import (
 	"golang.org/x/image/draw"
 )
 
-// Noise has the sharpest edges, at which the filter overshoots.
+// The test uses random noise, because sharp edges make the filter overshoot.
 func TestScale_MatchesXImage(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for _, c := range [][2]image.Point{

@@ -26,7 +26,7 @@ func TestScheduler_BusyMachineDoesNotMakePhotoCostly(t *testing.T) {
 		defer costly.release()
 		photo, err := c.newLease(t.Context(), 1, false)
 		must(t, err)
-		time.Sleep(2 * maxWork) // Other threads have the CPU.
+		time.Sleep(2 * maxWork) // Simulate time in which other threads use the CPU.
 		must(t, photo.yield(t.Context()))
 		if heldUp := photo.release(); heldUp != 0 {
 			t.Errorf("the sender is charged %v, want nothing", heldUp)
@@ -34,7 +34,8 @@ func TestScheduler_BusyMachineDoesNotMakePhotoCostly(t *testing.T) {
 	})
 }
 
-// Such a file costs its sender nothing, so a few accounts could keep the queue of photos full.
+// A highly compressed image is cheap to upload but costly to decode. If it counted as an ordinary photo, a few accounts
+// could keep the photo queue full.
 func TestScheduler_HighlyCompressedImageIsCostly(t *testing.T) {
 	file := asPNG(t, image.NewGray(image.Rect(0, 0, 1500, 1500)))
 	synctest.Test(t, func(t *testing.T) {
@@ -51,7 +52,7 @@ func TestScheduler_HighlyCompressedImageIsCostly(t *testing.T) {
 // slowFile stands for an image whose bytes keep a decoder busy, such as a PNG with millions of empty blocks.
 type slowFile struct {
 	*bytes.Reader
-	each time.Duration // for 64 KiB
+	each time.Duration // the delay per 64 KiB
 }
 
 func (f slowFile) ReadAt(p []byte, at int64) (int, error) {
@@ -61,7 +62,7 @@ func (f slowFile) ReadAt(p []byte, at int64) (int, error) {
 
 func TestScheduler_BusyDecoderBlocksNoOther(t *testing.T) {
 	noise := image.NewGray(image.Rect(0, 0, 2000, 2000))
-	_, _ = rand.NewChaCha8([32]byte{}).Read(noise.Pix) // It never fails.
+	_, _ = rand.NewChaCha8([32]byte{}).Read(noise.Pix) // ChaCha8.Read never fails.
 	slow, small := asPNG(t, noise), asPNG(t, image.NewGray(image.Rect(0, 0, 8, 8)))
 	synctest.Test(t, func(t *testing.T) {
 		c := &Cleaner{Cores: 1, workClock: sleepIsWork}
@@ -142,7 +143,8 @@ func TestScheduler_LargeImagesDoNotStarvePhotos(t *testing.T) {
 	})
 }
 
-// A scan over 50 million pixels can have 60 bytes, so one buffer would have all of them.
+// A JPEG scan of 50 million pixels can be as small as 60 bytes, so all scans can fit into one read buffer. Checking the
+// time limit once per buffer is not enough.
 func TestScheduler_ChecksMultiPassDecoderWithinBuffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		turn, err := (&Cleaner{workClock: sleepIsWork}).newLease(t.Context(), 1, true)
@@ -166,7 +168,7 @@ func TestScheduler_ChecksMultiPassDecoderWithinBuffer(t *testing.T) {
 	})
 }
 
-// A WebP of 36 bytes takes seconds, and reads nothing meanwhile.
+// A 36-byte WebP can take seconds to decode. The decoder reads no input during that time, so it cannot yield.
 func TestScheduler_CompensatesPhotosForUnsharedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &Cleaner{Cores: 1, workClock: sleepIsWork}
@@ -200,7 +202,7 @@ func TestScheduler_CompensatesPhotosForUnsharedTime(t *testing.T) {
 
 func always() bool { return true }
 
-// For an image with a palette, this takes ten times as long as the decoding.
+// Shrinking a paletted image takes ten times as long as decoding it, so shrink must be interruptible.
 func TestScheduler_ThumbnailYieldsAfterEachRow(t *testing.T) {
 	m := image.NewGray(image.Rect(0, 0, 640, 640))
 	asked := 0
@@ -227,7 +229,8 @@ func TestScheduler_BacklogOfOneTenantDoesNotDelayAnother(t *testing.T) {
 			}
 			var backlog sync.WaitGroup
 			for account := range uint64(700) {
-				backlog.Go(func() { _ = process(limiter.Party{Tenant: 2, Account: 1 + account}) }) // Most are refused.
+				// Most of these requests are rejected.
+				backlog.Go(func() { _ = process(limiter.Party{Tenant: 2, Account: 1 + account}) })
 			}
 			synctest.Wait()
 			began := time.Now()

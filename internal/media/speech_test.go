@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// soundLength is that of the recordings in testdata.
+// soundLength is the duration of the recordings in testdata.
 const soundLength = 200 * time.Millisecond
 
 func recorded(t testing.TB, ending string) []byte {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The hashes are those that rgbaToThumbHash of the npm package thumbhash 0.1.1 gives.
+// The expected hashes come from rgbaToThumbHash in the npm package thumbhash 0.1.1.
 func TestThumbHash_MatchesReference(t *testing.T) {
 	for _, c := range []struct {
 		width, height int

@@ -17,7 +17,7 @@ func sniff(file []byte) (Kind, string) { return Sniff(bytes.NewReader(file), int
 func TestSniff_RecognizesOnlySafeTypes(t *testing.T) {
 	video := sample(t, "video.mp4")
 	for _, c := range []struct {
-		name string // of a sample, if there is no file
+		name string // the sample to load if file is nil
 		file []byte
 		kind Kind
 		mime string
@@ -77,7 +77,8 @@ func TestSniff_RecognizesOnlySafeTypes(t *testing.T) {
 	}
 }
 
-// cleanVideo also checks what holds for every file.
+// cleanVideo returns the cleaned file. It checks that cleaning keeps the size, leaves a rejected file unchanged, and is
+// idempotent.
 func cleanVideo(t testing.TB, file []byte) ([]byte, error) {
 	t.Helper()
 	f, err := os.Create(filepath.Join(t.TempDir(), "video"))
@@ -229,7 +230,7 @@ func FuzzSniffAndVideo(f *testing.F) {
 		track("meta", atom("stco", numbers(0, 1, 24)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stsz", numbers(0, 0, 1, 6))))))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		_, before := sniff(file)
-		got, _ := cleanVideo(t, file) // It checks the error.
+		got, _ := cleanVideo(t, file) // cleanVideo checks the error.
 		if _, after := sniff(got); after != before && before != documentType {
 			t.Errorf("%s has become %s", before, after)
 		}
@@ -260,7 +261,8 @@ func TestVideo_StripsLocationFromEveryTrack(t *testing.T) {
 	numbered := func(id int, handler string) string {
 		return atom("trak", atom("tkhd", numbers(0, 0, 0, id), zeros(68)), atom("mdia", atom("hdlr", numbers(0, 0), handler, numbers(0, 0, 0))))
 	}
-	// fragment has a frame and two places. The tracks get the offset of its data from its start.
+	// fragment returns a fragmented MP4 with one frame and two location samples. It passes tracks the offset of the
+	// sample data from the start of the moof box.
 	fragment := func(tracks func(data int) string) string {
 		movie := atom("moov", numbered(1, "vide"), numbered(2, "meta"), atom("mvex", atom("trex", numbers(0, 2, 1, 0, 8, 0))))
 		return fileType + movie + atom("moof", tracks(len(atom("moof", tracks(0)))+8)) + atom("mdat", frame, place, place)
@@ -290,7 +292,7 @@ func TestVideo_BatchesIOForTinySamples(t *testing.T) {
 	const samples = 100_000
 	offsets := make([]int, samples)
 	for i := range offsets {
-		offsets[i] = 24 + 2*(i*7919%samples) // In no order.
+		offsets[i] = 24 + 2*(i*7919%samples) // Shuffle the offsets.
 	}
 	movie := atom(
 		"moov",

@@ -16,7 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// A server has a few of the metrics of a real one, and a clock that the test advances.
+// server is a Monitor with a few of a real server's metrics and a manual clock.
 type server struct {
 	*Monitor
 	t        *testing.T
@@ -95,7 +95,7 @@ func TestChart_SurvivesRestartAndCorruptFile(t *testing.T) {
 		}
 	}
 	want(noon.Add(time.Hour), 2, 2)
-	want(noon.Add(-time.Hour), 1, 1) // The clock was ahead.
+	want(noon.Add(-time.Hour), 1, 1) // The clock is set back.
 	for _, text := range []string{"", "null", `{"points":{"month":[{"at":"2026`} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -123,7 +123,7 @@ func TestNotices_ExplainSlowMessages(t *testing.T) {
 		"other programs are":  {SendMs: 90, DiskWorstMs: 30, CoresUsed: .3, Cores: 2, CoresIdle: .01},
 		"cannot keep up":      {SendMs: 900, DiskWorstMs: 800, Stalls: 1},
 		"look healthy":        {SendMs: 300, DiskWorstMs: 1, CoresUsed: .1, Cores: 2},
-		"is not responding":   {DiskHangsMs: 9000}, // No message has ended, so none was measured.
+		"is not responding":   {DiskHangsMs: 9000}, // No send has completed, so there is no latency measurement.
 		"The last 6 messages": {Refused: 6, SendMs: 4},
 		"rejected 7 calls":    {Overloaded: 7},
 	} {

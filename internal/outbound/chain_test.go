@@ -18,7 +18,8 @@ type testCert struct {
 	key ed25519.PrivateKey
 }
 
-// issue makes a certificate for an address, or else for an authority. Without an issuer it signs itself.
+// issue creates a certificate for the given addresses, or a CA certificate if there are none. It is self-signed if by
+// is nil.
 func issue(t *testing.T, name string, by *testCert, address ...net.IP) *testCert {
 	public, key, _ := ed25519.GenerateKey(nil)
 	c := &x509.Certificate{

@@ -66,7 +66,7 @@ func startStripeMock(t *testing.T) (url string) {
 	out, err := cmd.StdoutPipe()
 	must(t, err)
 	must(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Wait() }) // The end of the test kills it.
+	t.Cleanup(func() { _ = cmd.Wait() }) // The process is killed when the test ends.
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		if address, ok := strings.CutPrefix(lines.Text(), "Listening for HTTP at address: "); ok {
 			go io.Copy(io.Discard, out) // Exits with the process.

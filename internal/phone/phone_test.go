@@ -11,14 +11,14 @@ import (
 	"kith/geo/meeting"
 )
 
-var evening = time.Date(2026, 6, 16, 17, 57, 0, 0, time.UTC) // Three minutes before a part ends.
+var evening = time.Date(2026, 6, 16, 17, 57, 0, 0, time.UTC) // Three minutes before a 6-hour encounter period ends.
 
 func TestPhone_PeersDeriveSameWord(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		minutes int
 		signal  func(minute int) int
-		off     time.Duration // of the clock of the phone that answers
+		off     time.Duration // the clock offset of the responding phone
 		words   int
 	}{
 		{"five minutes", 5, func(int) int { return -60 }, 0, 1},
@@ -32,7 +32,8 @@ func TestPhone_PeersDeriveSameWord(t *testing.T) {
 		var a, b Phone
 		for minute := range c.minutes + 1 {
 			at := evening.Add(time.Duration(minute) * time.Minute)
-			_ = a.Discover(Sighting{"b", c.signal(minute), at}, SimulatedRadio(&b, Sighting{"a", c.signal(minute), at.Add(c.off)})) // The words show it.
+			// The test checks the outcome through Words.
+			_ = a.Discover(Sighting{"b", c.signal(minute), at}, SimulatedRadio(&b, Sighting{"a", c.signal(minute), at.Add(c.off)}))
 		}
 		if as, bs := a.Words(), b.Words(); len(as[meeting.PartOf(evening)]) != c.words || !reflect.DeepEqual(as, bs) {
 			t.Errorf("%s: the phones keep %x and %x, want %d of the same", c.name, as, bs, c.words)
@@ -40,7 +41,7 @@ func TestPhone_PeersDeriveSameWord(t *testing.T) {
 	}
 }
 
-// A tap is a radio to which somebody listens.
+// tap is a Radio that records its traffic, as an eavesdropper would.
 type tap struct {
 	Radio
 	heard *[][]byte
@@ -78,7 +79,8 @@ func TestPhone_BoundsMemory(t *testing.T) {
 	crowd := make([]Phone, 2*maxGreeted)
 	for _, at := range []time.Time{evening, evening.Add(MinContactTime)} {
 		for i := range crowd {
-			_ = crowd[i].Discover(Sighting{"me", -60, at}, SimulatedRadio(&me, Sighting{fmt.Sprint(i), -60, at})) // Half of them are refused.
+			// Half of these exchanges are rejected.
+			_ = crowd[i].Discover(Sighting{"me", -60, at}, SimulatedRadio(&me, Sighting{fmt.Sprint(i), -60, at}))
 		}
 	}
 	if greeted, words := len(me.greeted), len(me.Words()[meeting.PartOf(evening)]); greeted != maxGreeted || words != meeting.MaxWords {
@@ -86,14 +88,15 @@ func TestPhone_BoundsMemory(t *testing.T) {
 	}
 }
 
-// north returns a fix so many metres north of a home.
+// north returns a location fix that is the given distance north of a fixed point.
 func north(metres, accuracy float64) geo.Fix {
 	return geo.Fix{Point: geo.Point{Lat: 48.86 + metres/111_195, Lng: 2.33}, Accuracy: accuracy, At: evening}
 }
 
-// sees lets one phone see another one, and returns what was in the air.
+// sees makes phone a discover phone b, and returns the radio messages that they exchanged.
 func sees(a, b *Phone, at time.Time) (heard [][]byte) {
-	_ = a.Discover(Sighting{"b", -60, at}, tap{SimulatedRadio(b, Sighting{"a", -60, at}), &heard}) // The words show it.
+	// The test checks the outcome through Words.
+	_ = a.Discover(Sighting{"b", -60, at}, tap{SimulatedRadio(b, Sighting{"a", -60, at}), &heard})
 	return heard
 }
 
@@ -142,7 +145,7 @@ func TestPhone_DropsGreetingAtNewPrivatePlace(t *testing.T) {
 	sees(&me, &other, evening)
 	me.Private = geo.PrivacyZones{north(0, 20)}
 	sees(&me, &other, evening.Add(MinContactTime))
-	// The words show it.
+	// The test checks the outcome through Words.
 	_ = other.Discover(Sighting{"a", -60, evening.Add(MinContactTime)},
 		SimulatedRadio(&me, Sighting{"b", -60, evening.Add(MinContactTime)}))
 	if len(me.Words())+len(other.Words()) > 0 {
@@ -157,7 +160,7 @@ func TestPhone_KeepsAreasForTwoWeeks(t *testing.T) {
 	for i, c := range []struct {
 		metres    float64
 		stay      time.Duration
-		something bool // new to remember
+		something bool // whether the phone should record a new area
 	}{{0, MinContactTime, true}, {10, MinContactTime, false}, {3000, time.Minute, false}, {6000, MinContactTime, true}} {
 		var other Phone
 		f := north(c.metres, 20)

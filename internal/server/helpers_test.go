@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// waitTimeout is how long a test waits for anything that ought to happen.
+// waitTimeout is how long a test waits for an expected event.
 const waitTimeout = 30 * time.Second
 
 func must(t testing.TB, err error) {

@@ -10,15 +10,15 @@ func TestMemoryReleaser_ReleasesOncePerBurst(t *testing.T) {
 		allocates uint64
 		want      bool
 	}{
-		{busy, false},  // The rush.
-		{busy, false},  // It goes on.
-		{quiet, false}, // It may be a pause.
-		{quiet, true},  // It is over.
-		{quiet, false}, // There is nothing to give back.
+		{busy, false},  // A burst of load starts.
+		{busy, false},  // The burst continues.
+		{quiet, false}, // One quiet interval may be only a pause.
+		{quiet, true},  // The burst is over, so memory is released.
+		{quiet, false}, // No memory is left to release.
 		{quiet, false},
-		{busyBytes, false}, // Another one.
+		{busyBytes, false}, // Another burst starts.
 		{quiet, false},
-		{busy, false}, // It was a pause.
+		{busy, false}, // The burst resumes after a pause.
 		{quiet, false},
 		{quiet, true},
 	} {

@@ -49,7 +49,7 @@ func TestPurger_LaterErasuresDoNotDelayPurge(t *testing.T) {
 	if due := p.due().Unix(); due != first {
 		t.Errorf("the purge is %d s late", due-first)
 	}
-	p.began = first // It came too early for the second one.
+	p.began = first // This purge began too early to cover the second erasure.
 	if due := p.due().Unix(); due != first+45 {
 		t.Errorf("the next purge is %d s later, want 45", due-first)
 	}

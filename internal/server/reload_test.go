@@ -24,7 +24,7 @@ import (
 
 // logBuffer is a log that a test can read while it is being written.
 type logBuffer struct {
-	mu   sync.Mutex // guards what is below
+	mu   sync.Mutex // guards the fields below
 	text bytes.Buffer
 }
 
@@ -34,7 +34,7 @@ func (l *logBuffer) Write(b []byte) (int, error) {
 	return l.text.Write(b)
 }
 
-// await waits until the log says something, and takes what there is.
+// await waits until the log contains words, and then returns and clears the log.
 func (l *logBuffer) await(t *testing.T, words string) string {
 	t.Helper()
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(time.Millisecond) {
@@ -51,7 +51,7 @@ func (l *logBuffer) await(t *testing.T, words string) string {
 	return ""
 }
 
-// An issuer signs tokens of a tenant with keys that a JWKS file has.
+// issuer holds a tenant's signing keys by key ID. It signs tokens and publishes the keys in a JWKS file.
 type issuer map[string]ed25519.PrivateKey
 
 func newIssuer(t *testing.T, ids ...string) issuer {
@@ -85,7 +85,7 @@ func (i issuer) token(t *testing.T, user, id string) string {
 	return text
 }
 
-// reloadableNode starts a node on a configuration file, which SIGHUP has it read again.
+// reloadableNode starts a node with a configuration file that it reloads on SIGHUP.
 func reloadableNode(t *testing.T, text string) (n *Node, log *logBuffer, file string) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "kith.toml")
@@ -104,7 +104,7 @@ func reloadableNode(t *testing.T, text string) (n *Node, log *logBuffer, file st
 	n, err = New(cfg, slog.New(slog.NewTextHandler(log, nil)), false)
 	must(t, err)
 	n.Reread = func() (config.Config, error) { return config.Load(flags, nil) }
-	n.reloadSignals.terminal = false // Whatever the tests run in.
+	n.reloadSignals.terminal = false // Behave the same whether or not the tests run in a terminal.
 	n.pause = func(time.Duration) {}
 	must(t, n.Start())
 	t.Cleanup(func() {
@@ -115,8 +115,8 @@ func reloadableNode(t *testing.T, text string) (n *Node, log *logBuffer, file st
 	return n, log, file
 }
 
-// A stolen key is taken out of its file: nobody comes in by it, at neither transport and
-// with no token that is remembered, and who is in by it is out.
+// After a stolen key is removed from the JWKS file, both transports reject its tokens, including cached ones, and the
+// sessions that used the key are closed.
 func TestReload_DropsRemovedKey(t *testing.T) {
 	keys := newIssuer(t, "kept", "stolen", "new")
 	jwks := filepath.Join(t.TempDir(), "jwks.json")
@@ -143,13 +143,14 @@ func TestReload_DropsRemovedKey(t *testing.T) {
 	must(t, call(stolen))
 
 	hangUp := func() { must(t, syscall.Kill(os.Getpid(), syscall.SIGHUP)) }
-	must(t, os.WriteFile(jwks, []byte(`{"keys":`), 0o600)) // Somebody is still writing it.
+	must(t, os.WriteFile(jwks, []byte(`{"keys":`), 0o600)) // Simulate a partly written file.
 	hangUp()
 	log.await(t, "failed to reload tenant keys")
 	must(t, call(stolen))
 
 	keys.publish(t, jwks, "kept", "new")
-	must(t, os.WriteFile(file, []byte("surprise = 1"), 0o600)) // What else is wrong is no excuse.
+	// An invalid configuration file must not prevent the keys from reloading.
+	must(t, os.WriteFile(file, []byte("surprise = 1"), 0o600))
 	hangUp()
 	if text := log.await(t, "keys=2 new=1 gone=1"); !strings.Contains(text, "surprise is not a setting") {
 		t.Errorf("the log says\n%s", text)
@@ -179,7 +180,7 @@ func TestReload_DropsRemovedKey(t *testing.T) {
 	}
 }
 
-// Half a secret may be long enough to be one.
+// A partly written secret can be long enough to pass validation.
 func TestReload_IgnoresPartlyWrittenSecret(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "secret")
 	secrets := []string{strings.Repeat("old secret", 8), strings.Repeat("a new one ", 4), strings.Repeat("a new one ", 8)}
@@ -234,7 +235,7 @@ profile = "bench"
 	after := strings.Replace(before, "/a\"", "/b\"", 1)
 	after = strings.Replace(after, "[tenants.bolt]\nprofile = \"bench\"", "[tenants.bolt]\nprofile = \"dev\"", 1)
 	after = strings.Replace(after, "[tenants.dusk]\nprofile = \"bench\"", "[tenants.cove]\nprofile = \"dev\"", 1)
-	// Whether there is TLS is decided at the start.
+	// Turning TLS on or off requires a restart.
 	must(t, os.WriteFile(file, []byte("shutdown_timeout = \"7s\"\ntls.cert = \"a\"\ntls.key = \"b\"\n[log]\nlevel = \"warn\"\n"+after), 0o600))
 	n.Reload()
 	text := log.await(t, "setting=tls.key")
@@ -250,14 +251,14 @@ profile = "bench"
 	if lines := strings.Count(text, "setting="); lines != 6 || strings.Contains(text, "whsec") {
 		t.Errorf("the log says\n%s", text)
 	}
-	n.Reload() // Nothing has changed since, and what waits for the next start still does.
+	n.Reload() // A reload without changes again reports the settings that require a restart.
 	if text := log.await(t, "setting=tls.key"); strings.Count(text, "setting=") != 6 || strings.Contains(text, "webhook") {
 		t.Errorf("then the log says\n%s", text)
 	}
 }
 
-// Somebody is still writing the configuration: what there is of it is valid, and names no
-// keys. The server's own key would lock out everybody.
+// A partly written configuration can be valid but list no keys. Falling back to the server's own key would lock out all
+// users.
 func TestReload_PartialConfigKeepsKeys(t *testing.T) {
 	keys := newIssuer(t, "old", "new")
 	jwks := filepath.Join(t.TempDir(), "jwks.json")
@@ -277,7 +278,7 @@ func TestReload_PartialConfigKeepsKeys(t *testing.T) {
 	}
 	log.await(t, "removing a tenant's keys requires a restart")
 
-	keys.publish(t, jwks, "new") // Its files are read all the same.
+	keys.publish(t, jwks, "new") // The previously configured key file is still reloaded.
 	n.Reload()
 	must(t, call("new"))
 	if call("old") == nil {

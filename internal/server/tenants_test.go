@@ -30,7 +30,7 @@ import (
 
 const mainTenant = "[tenants.main]\nprofile = \"bench\"\n"
 
-// newStoredTenant returns a tenant with Kith's accounts.
+// newStoredTenant returns a tenant that uses Kith's built-in accounts.
 func newStoredTenant(name string, index int) StoredTenant {
 	pol, _ := policy.Profile("bench")
 	return StoredTenant{
@@ -247,7 +247,8 @@ func TestTenants_IdleCost(t *testing.T) {
 		all := make([]StoredTenant, count)
 		for i := range all {
 			all[i] = newStoredTenant(fmt.Sprint("t", i), i)
-			entity.MessageTTL.Set(&all[i].Settings.Policy, time.Duration(1+i)*24*time.Hour) // Each has its own privacy notice.
+			// This gives each tenant a different privacy notice.
+			entity.MessageTTL.Set(&all[i].Settings.Policy, time.Duration(1+i)*24*time.Hour)
 		}
 		must(t, n.UpdateStoredTenants(all, nil))
 		check(t, n, 50)

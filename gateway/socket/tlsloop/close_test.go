@@ -24,7 +24,7 @@ func pair(t *testing.T, here, there net.Conn) (server *Conn, client *tls.Conn) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Session tickets would block: nobody reads them.
+	// Sending session tickets would block, because the client is not reading.
 	server = Server(here, &tls.Config{Certificates: []tls.Certificate{both}, SessionTicketsDisabled: true})
 	client = tls.Client(there, &tls.Config{InsecureSkipVerify: true})
 	shaken := make(chan error, 1)
@@ -39,7 +39,7 @@ func TestClose_DoesNotBlock(t *testing.T) {
 	for name, busy := range map[string]bool{"idle": false, "during a write": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				here, there := net.Pipe() // Without a buffer.
+				here, there := net.Pipe() // The pipe is unbuffered.
 				server, _ := pair(t, here, there)
 				written := make(chan error, 1)
 				if busy {

@@ -13,7 +13,8 @@ func TestReadLimit_BoundsHandshake(t *testing.T) {
 	defer here.Close()
 	go func() {
 		defer there.Close()
-		record := append([]byte{22, 3, 1, 0x10, 0, 1, 0, 0xFF, 0xFF}, make([]byte, 0x1000-4)...) // Of a hello of 64 KiB.
+		// The first record of a 64 KiB ClientHello.
+		record := append([]byte{22, 3, 1, 0x10, 0, 1, 0, 0xFF, 0xFF}, make([]byte, 0x1000-4)...)
 		for range 8 {
 			_, _ = there.Write(record) // The server stops reading.
 		}
@@ -31,13 +32,14 @@ func TestReadLimit_ResetOnlyByData(t *testing.T) {
 	go func() {
 		defer there.Close()
 		_, _ = client.Write(make([]byte, sent)) // The reader notices a failure.
-		// Only a client with the keys can send handshake messages, and that of Go will not. An unfinished record has no data either.
+		// Go's TLS client cannot be made to send extra handshake messages. Send an incomplete record instead, which
+		// also yields no application data.
 		_, _ = there.Write(append([]byte{23, 3, 3, 0x41, 0}, make([]byte, 0x40FF)...))
 	}()
 	if n, err := io.CopyN(io.Discard, server, sent); err != nil {
 		t.Fatalf("read %d bytes of full records: %v", n, err)
 	}
-	server.transport.readBudget -= RecordBytes // As after one record of a handshake message.
+	server.transport.readBudget -= RecordBytes // Simulate having read one record of a handshake message.
 	if _, err := server.Read(make([]byte, 1)); !errors.Is(err, errNoData) {
 		t.Errorf("the second record without data gives %v, want %v", err, errNoData)
 	}

@@ -43,7 +43,8 @@ func reviewer(t testing.TB, c Config) *Reviewer {
 	return r
 }
 
-// remotes returns a configuration for each kind of remote reviewer. Unless fault answers, they block the word "poison".
+// remotes returns a configuration for each kind of remote reviewer. The reviewers block the phrase "deadly poison",
+// unless fault handles the request.
 func remotes(t *testing.T, fault func(http.ResponseWriter, string) bool) map[string]Config {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -73,7 +74,7 @@ func remotes(t *testing.T, fault func(http.ResponseWriter, string) bool) map[str
 	}
 }
 
-// stream reviews an answer that comes in pieces of so many characters.
+// stream reviews an answer that arrives in chunks of size characters.
 func stream(ctx context.Context, r *Reviewer, text string, size int) (shown string, v Verdict, err error) {
 	var out strings.Builder
 	v, err = r.Answer(ctx, false, func(write func(string) error) error {
@@ -117,7 +118,8 @@ func TestRules_CatchEvasionAndSpareInnocentWords(t *testing.T) {
 			if got, err := r.Question(t.Context(), text, false); got != want || err != nil {
 				t.Errorf("Question(%q) = %+v, %v, want %+v", text, got, err, want)
 			}
-			for before := heldChars; before < heldChars+2*patternBatchChars; before++ { // Wherever the text is cut.
+			// Try every position of the text relative to a batch boundary.
+			for before := heldChars; before < heldChars+2*patternBatchChars; before++ {
 				if _, got, err := stream(t.Context(), r, filler(before)+" "+text+" "+filler(300), 1); got != want || err != nil {
 					t.Fatalf("Answer(%q) after %d characters = %+v, %v, want %+v", text, before, got, err, want)
 				}
@@ -319,7 +321,8 @@ func TestConfig_ExplainsErrors(t *testing.T) {
 	}
 }
 
-// BenchmarkAnswer shows that a character costs the same in a short answer and in a long one, also in one that is made to be held.
+// BenchmarkAnswer shows that the cost per character does not depend on an answer's length, even if the answer is
+// crafted to make the reviewer hold text back.
 func BenchmarkAnswer(b *testing.B) {
 	r := reviewer(b, Config{Rules: rules})
 	for _, chars := range []int{1 << 10, 128 << 10} {

@@ -10,7 +10,7 @@ import (
 	"kith/gateway/httpapi/httpapitest"
 )
 
-// Someone with a calendar's URL must not exhaust the rate limit of its owner, who could then not revoke it.
+// Requests to a calendar's URL must not exhaust its owner's rate limit, or the owner could not revoke the URL.
 func TestCalendars_ShareSeparateRateLimit(t *testing.T) {
 	t.Parallel()
 	s := httpapitest.Start(t, (&Service{ClientURL: func(entity.Tenant) string { return "" }}).Mount)

@@ -13,9 +13,9 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// fakeExporter is an Exporter that does what the test says.
+// fakeExporter is an Exporter that calls functions provided by the test.
 type fakeExporter struct {
-	permit func() error // nil: everybody may
+	permit func() error // if nil, all users may export
 	write  func(to io.Writer, who entity.Caller, allowed func() error) error
 }
 
@@ -62,7 +62,7 @@ func (fx *fixture) export(t *testing.T, user string) *http.Response {
 	return fx.Do(t, http.MethodGet, exportPath, "", "Authorization", "Bearer "+user, "Accept-Language", "ru-RU,ru;q=0.9,en;q=0.5")
 }
 
-// A client must never take a part of the file for the whole.
+// A client must never mistake a truncated download for a complete one.
 func TestExport_CompletesOrFailsVisibly(t *testing.T) {
 	t.Parallel()
 	fx := start(t)
@@ -116,7 +116,7 @@ func TestExport_NeedsPermission(t *testing.T) {
 	t.Parallel()
 	fx := start(t)
 	fx.copies.permit = func() error { return &entity.Error{Code: entity.Conflict, Msg: "not yet"} }
-	for range 2 { // The first one has ended.
+	for range 2 { // The second request checks that the first one released its slot.
 		resp := fx.export(t, "ann")
 		if body, err := io.ReadAll(resp.Body); resp.StatusCode != http.StatusConflict || err != nil {
 			t.Errorf("got %d %s, %v; want 409", resp.StatusCode, body, err)
@@ -124,7 +124,7 @@ func TestExport_NeedsPermission(t *testing.T) {
 	}
 }
 
-// Whoever holds a stolen phone gets no more of the copy once that phone is signed out.
+// Signing out a stolen phone must stop an export that the phone is downloading.
 func TestExport_EndsOnSignOut(t *testing.T) {
 	t.Parallel()
 	fx := start(t)
@@ -143,7 +143,7 @@ func TestExport_EndsOnSignOut(t *testing.T) {
 	}
 }
 
-// Each of them stalls until the server gives up, and begins again at once.
+// Users who repeatedly stall and restart their downloads must not occupy all download slots.
 func TestExport_RepeatsLeaveCapacity(t *testing.T) {
 	t.Parallel()
 	e := newDownloads()
@@ -166,7 +166,7 @@ func TestExport_RepeatsLeaveCapacity(t *testing.T) {
 	}
 }
 
-// They read just fast enough for the minimum speed, and their copies are large.
+// Users who download large exports at just above the minimum speed must not hold all slots indefinitely.
 func TestExport_EvictsSlowDownload(t *testing.T) {
 	t.Parallel()
 	fx := start(t)
@@ -201,7 +201,7 @@ func TestExport_EvictsSlowDownload(t *testing.T) {
 	}
 	broken := 0
 	for _, resp := range slow {
-		if _, err := io.CopyN(io.Discard, resp.Body, 64<<20); err != nil { // More than buffers hold.
+		if _, err := io.CopyN(io.Discard, resp.Body, 64<<20); err != nil { // Read more than the socket buffers hold.
 			broken++
 		}
 	}

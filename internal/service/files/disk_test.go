@@ -9,7 +9,7 @@ import (
 
 const mib = 1 << 20
 
-// fakeDisk applies fits to a disk with the given room.
+// fakeDisk simulates a disk with room free bytes, and uses fits to admit each write.
 type fakeDisk struct {
 	diskCounts
 	room  int64
@@ -31,7 +31,7 @@ func (d *fakeDisk) write(c diskUser, bytes int64) bool {
 	return true
 }
 
-// fill writes as much as c may, and returns what c then holds.
+// fill writes as much as c is allowed to, and returns the total bytes that c then stores.
 func (d *fakeDisk) fill(c diskUser) int64 {
 	for size := int64(256 * mib); size >= mib/4; {
 		if !d.write(c, size) {
@@ -52,7 +52,7 @@ func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
 		developer uint64
 		tenants   []entity.Tenant
 		accounts  uint64 // in each tenant
-		maxBytes  int64  // that they can take together
+		maxBytes  int64  // the most that these accounts can store together
 		victim    diskUser
 	}{
 		{"one account", 0, []entity.Tenant{1}, 1, diskBytes/5 + 1, accountOf(0, 1, 1)},
@@ -100,7 +100,7 @@ func TestDisk_FilesThatOutliveTheirOwnerCannotTakeTheReserve(t *testing.T) {
 	d := newFakeDisk(diskBytes)
 	eve := accountOf(0, 1, 100)
 	for d.write(eve, mib) {
-		d.accounts[eve.party] = 0 // She reports the file and deletes it.
+		d.accounts[eve.party] = 0 // Eve reports and deletes the file, so it stays on disk but no longer counts as hers.
 	}
 	if d.room < diskBytes/4 {
 		t.Errorf("%d MiB are left, want a quarter of %d", d.room/mib, diskBytes/mib)

@@ -30,7 +30,7 @@ func newService(t *testing.T, transfers int) *Service {
 func TestTransfers_OneAccountLeavesSlotsForOthers(t *testing.T) {
 	s := newService(t, 64)
 	eve := entity.UserCaller(1, "eve", "phone")
-	for i := range 1000 { // Most are refused.
+	for i := range 1000 { // Most of these requests are rejected.
 		_, _ = s.beginTransfer(limiter.PartyOf(eve))
 		_, _ = s.beginLinkDownload(eve, fmt.Sprint("file", i))
 	}
@@ -47,7 +47,7 @@ func TestTransfers_OneAccountLeavesSlotsForOthers(t *testing.T) {
 func TestPace_EndsSlowTransfers(t *testing.T) {
 	for _, c := range []struct {
 		name           string
-		slots          int // of 4 that are in use
+		slots          int // the slots in use, out of 4
 		bytesPerSecond int
 		wantEnded      bool
 	}{
@@ -60,7 +60,7 @@ func TestPace_EndsSlowTransfers(t *testing.T) {
 		if _, err := p.transfers.Take(limiter.Party{}, int64(c.slots)); err != nil {
 			t.Fatal(err)
 		}
-		p.record(100<<20, time.Second) // A fast start earns no time for later.
+		p.record(100<<20, time.Second) // A fast start does not make up for a slow transfer later.
 		for range 90 {
 			p.record(c.bytesPerSecond, time.Second)
 		}
@@ -77,7 +77,7 @@ func uploadOf(s *Service, user uint64) *upload {
 
 func TestCleaner_ThrottlesUserWhoDelaysOthers(t *testing.T) {
 	u := uploadOf(newService(t, 100), 1)
-	for range 70 { // Short times add up.
+	for range 70 { // Short delays accumulate.
 		u.chargeDelay(u.who, 100*time.Millisecond)
 	}
 	for _, kind := range []media.Kind{media.Image, media.Video, media.Sound} {

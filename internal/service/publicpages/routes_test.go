@@ -8,7 +8,8 @@ import (
 	"kith/gateway/httpapi/httpapitest"
 )
 
-// Transfers and turns are shared out by caller, and a rented server has 65,536 networks of 64 bits.
+// Limits apply per caller. A rented server can have a whole IPv6 /48 (65,536 /64 networks), so a /48 must count as one
+// caller.
 func TestPublicPages_RateLimitIsPerNetwork(t *testing.T) {
 	t.Parallel()
 	s := httpapitest.Start(t, (&Service{Sites: func(string) []Site { return []Site{{Tenant: 1}} }}).Mount)

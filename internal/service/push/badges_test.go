@@ -22,7 +22,7 @@ func (fx *fixture) badge(user string) uint64 {
 	return unread
 }
 
-// listed returns what an app shows as its badge.
+// listed returns the user's unread total from Dialogs.List, which an app shows as its badge.
 func (fx *fixture) listed(user string) (unread uint64) {
 	for _, archived := range []bool{false, true} {
 		unread += fx.call(user, &pb.ListDialogsRequest{Totals: true, Archived: archived}).(*pb.ListDialogsResponse).Totals.GetUnread()
@@ -53,7 +53,7 @@ func TestBadge_MatchesApp(t *testing.T) {
 			req = &pb.RevokeRequest{ConversationId: id, Seq: last[id]}
 		case 2:
 			req = &pb.DeleteRequest{ConversationId: id, Seqs: []uint64{last[id]}}
-		case 3: // A mute ends without a write.
+		case 3: // A mute expires without a write to the store.
 			req = &pb.SetMutedRequest{
 				ConversationId: id,
 				Until: fx.host.Now().Add(map[bool]time.Duration{
@@ -78,10 +78,10 @@ func TestBadge_MatchesApp(t *testing.T) {
 		}
 		if req != nil {
 			caller := entity.UserCaller(fx.tenant, who[:3], "tablet")
-			<-invoke.Start(fx.host, fx.reg, caller, req) // A refusal changes nothing.
+			<-invoke.Start(fx.host, fx.reg, caller, req) // A rejected call changes nothing, so ignore the result.
 		}
 		fx.until("all tells have arrived", fx.host.Settled)
-		// A mute may end in between.
+		// A mute may expire between these reads.
 		least := fx.listed("bob")
 		got := fx.badge("bob")
 		most := fx.listed("bob")
@@ -105,7 +105,7 @@ func TestBadge_QueriesOnlyChangedConversations(t *testing.T) {
 	id := fx.direct("bob")
 	fx.badge("bob")
 	fx.say(id, "hello")
-	// Entities share the slots that say when they were written, so rarely another one is asked, too.
+	// Entities share the slots that track their last write, so a collision occasionally causes an extra query.
 	if got, asked := fx.badge("bob"), valueOf(fx.worker.metrics.summaries)-dialogs; got != 1 || asked < 1 || asked > 3 {
 		t.Errorf("the badge is %d after asking %v conversations, want 1 and 1", got, asked)
 	}

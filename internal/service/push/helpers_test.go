@@ -28,7 +28,7 @@ import (
 	"kith/storage"
 )
 
-// testTimeout is how long a test waits for anything that ought to happen.
+// testTimeout is how long a test waits for an expected event.
 const testTimeout = 60 * time.Second
 
 func must(t testing.TB, err error) {
@@ -54,7 +54,7 @@ type fixture struct {
 	t       testing.TB
 	disk    vfs.FS
 	config  Config
-	prepare func(*Worker) // before it serves
+	prepare func(*Worker) // called before the worker starts
 	logged  logBuffer
 
 	reg    *entity.Registry
@@ -81,7 +81,7 @@ func (l *logBuffer) String() string {
 	return l.text.String()
 }
 
-// newFixture starts a server, which ends with the test. Without a Wait it pushes at once.
+// newFixture starts a server that stops when the test ends. If config.Wait is zero, notifications are sent immediately.
 func newFixture(t testing.TB, config Config, prepare func(*Worker)) *fixture {
 	t.Helper()
 	if config.Wait == 0 {
@@ -109,7 +109,7 @@ func (fx *fixture) start() {
 		Now: time.Now, Log: log, Metrics: prometheus.NewRegistry(),
 	})
 	must(fx.t, err)
-	fx.worker.attemptTimeout = testTimeout // No test depends on how fast the machine is.
+	fx.worker.attemptTimeout = testTimeout // Avoid timeouts on a slow machine.
 	fx.worker.net.any.ResponseHeaderTimeout = 0
 	fx.worker.net.any.TLSHandshakeTimeout = 0
 	if fx.prepare != nil {
@@ -167,7 +167,7 @@ func (fx *fixture) registered(who string) bool {
 	return fx.call(who, &pb.GetPushRequest{}).(*pb.GetPushResponse).Registered != 0
 }
 
-// direct opens ann's conversation with somebody from both sides, and waits until both have its dialog.
+// direct opens a direct conversation between ann and other from both sides, and waits until both have its dialog.
 func (fx *fixture) direct(other string) uint64 {
 	fx.t.Helper()
 	fx.call("ann", &pb.OpenDirectRequest{UserId: other})
@@ -179,7 +179,7 @@ func (fx *fixture) direct(other string) uint64 {
 func (fx *fixture) group(members ...string) uint64 {
 	fx.t.Helper()
 	for _, m := range members {
-		fx.direct(m) // Strangers would only get an invitation.
+		fx.direct(m) // Without a direct conversation, the user would only be invited to the group.
 	}
 	id := fx.call("ann", &pb.CreateGroupRequest{RequestId: rand.Text(), Name: "Garden"}).(*pb.CreateGroupResponse).ConversationId
 	fx.call("ann", &pb.InviteRequest{ConversationId: id, UserIds: members})
@@ -193,7 +193,7 @@ func (fx *fixture) say(conversation uint64, text string) uint64 {
 	return fx.call("ann", &pb.SendRequest{ConversationId: conversation, Content: content}).(*pb.SendResponse).Seq
 }
 
-// until waits for something of which no channel tells. Between two looks it makes a call, so that it does not have to sleep.
+// until polls a condition, and fails the test after testTimeout. Between checks, it makes a call instead of sleeping.
 func (fx *fixture) until(what string, is func() bool) {
 	fx.t.Helper()
 	for deadline := time.Now().Add(testTimeout); !is(); runtime.Gosched() {
@@ -204,7 +204,7 @@ func (fx *fixture) until(what string, is func() bool) {
 	}
 }
 
-// counted waits until so many attempts have had an outcome, and all senders have gone.
+// counted waits until want attempts have had the given outcome and no sender is waiting.
 func (fx *fixture) counted(provider, outcome string, want float64) {
 	fx.t.Helper()
 	fx.until("an attempt was counted as "+outcome, func() bool {
@@ -218,7 +218,7 @@ func valueOf(m prometheus.Metric) float64 {
 	return d.GetCounter().GetValue() + d.GetGauge().GetValue()
 }
 
-// queue returns what a user's phone shows and is owed.
+// queue returns the displayed and pending notifications of a user's phone.
 func (fx *fixture) queue(user string) (q *pb.PushQueue) {
 	fx.t.Helper()
 	who := entity.UserCaller(fx.tenant, user, "")
@@ -228,7 +228,7 @@ func (fx *fixture) queue(user string) (q *pb.PushQueue) {
 	return q
 }
 
-// fakeProvider stands for a provider. Each request waits until the test answers it.
+// fakeProvider is a fake push provider. Each request blocks until the test answers it.
 type fakeProvider struct {
 	*httptest.Server
 	t        testing.TB
@@ -241,7 +241,7 @@ type request struct {
 	answer chan func(http.ResponseWriter)
 }
 
-// newFakeProvider speaks HTTP/2 over TLS if it is secure.
+// newFakeProvider starts a fakeProvider, which uses HTTP/2 over TLS if secure is set.
 func newFakeProvider(t testing.TB, secure bool) *fakeProvider {
 	s := &fakeProvider{t: t, requests: make(chan *request, 1000)}
 	s.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -264,7 +264,7 @@ func newFakeProvider(t testing.TB, secure bool) *fakeProvider {
 	return s
 }
 
-// trusted makes a Worker accept the certificate of the service.
+// trusted makes a Worker trust the fake provider's certificate.
 func (s *fakeProvider) trusted(w *Worker) {
 	w.net.any.TLSClientConfig.RootCAs = s.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
 }
@@ -281,7 +281,7 @@ func (r *request) reply(status int, body string, header ...string) *request {
 			w.Header().Set(header[i], header[i+1])
 		}
 		w.WriteHeader(status)
-		_, _ = io.WriteString(w, body) // The Worker may have gone.
+		_, _ = io.WriteString(w, body) // The Worker may have disconnected.
 	}
 	return r
 }

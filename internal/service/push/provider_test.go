@@ -43,7 +43,7 @@ func shownJSON(id, seq uint64, body string, badge int) string {
 	return fmt.Sprintf(`{"type":"show","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"title":"ann","body":%q,"badge":%d}`, id, seq, body, badge)
 }
 
-// The formats are those of firebase.google.com/docs/reference/fcm/rest/v1/projects.messages, and of
+// The expected formats come from firebase.google.com/docs/reference/fcm/rest/v1/projects.messages and
 // developers.google.com/identity/protocols/oauth2/service-account.
 func TestFCM_RequestFormat(t *testing.T) {
 	t.Parallel()
@@ -110,7 +110,8 @@ func TestFCM_RequestFormat(t *testing.T) {
 	}
 }
 
-// The format is that of developer.apple.com/documentation/usernotifications/sending-notification-requests-to-apns.
+// The expected format comes from
+// developer.apple.com/documentation/usernotifications/sending-notification-requests-to-apns.
 func TestAPNs_RequestFormat(t *testing.T) {
 	t.Parallel()
 	fx, s, key := newAPNsFixture(t)

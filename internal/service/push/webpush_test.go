@@ -23,7 +23,7 @@ import (
 	"kith/actors/pb"
 )
 
-// The keys of the browser in section 5 of RFC 8291. All browsers of these tests have them.
+// All simulated browsers use the example keys from section 5 of RFC 8291.
 const (
 	browserPublic  = "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"
 	browserPrivate = "q1dXpw3UpT5VOmu_cf_v6ih07Aems3njxI-JWgLcM94"
@@ -144,7 +144,7 @@ func TestWebPush_FitsFourKilobytes(t *testing.T) {
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
 	id := fx.group("bob")
-	long := strings.Repeat("<", 64) // JSON needs six bytes for it.
+	long := strings.Repeat("<", 64) // JSON escapes each "<" as six bytes.
 	fx.call("ann", &pb.ChangeGroupRequest{ConversationId: id, Name: &long})
 	fx.call("ann", &pb.ChangeProfileRequest{FirstName: &long, LastName: &long})
 	fx.say(id, strings.Repeat("<", 4000))
@@ -175,7 +175,8 @@ func TestWebPush_NeverDialsPrivateAddress(t *testing.T) {
 	}
 }
 
-// A transport closes its surplus idle connections only if they speak HTTP/1.1, and users can name any number of hosts.
+// http.Transport limits idle connections only for HTTP/1.1. Users can register any number of hosts, so HTTP/2
+// connections to unknown hosts could accumulate.
 func TestWebPush_NoHTTP2ForUnknownServices(t *testing.T) {
 	t.Parallel()
 	s := newFakeProvider(t, true)
@@ -201,7 +202,8 @@ func TestWebPush_LimitsDialsToUnknownServices(t *testing.T) {
 		w.net.public.DialContext = dial
 		w.net.public.TLSClientConfig.RootCAs = w.net.any.TLSClientConfig.RootCAs
 		for range dialBurst - 1 {
-			_, _ = dial(context.WithValue(t.Context(), unknownService{}, true), "no network", "") // It only counts.
+			// The dial fails, but counts toward the rate limit.
+			_, _ = dial(context.WithValue(t.Context(), unknownService{}, true), "no network", "")
 		}
 	})
 	fx.register("bob", subscription(s.URL+"/bob"))

@@ -22,7 +22,7 @@ func TestWorker_MapsResponsesToOutcomes(t *testing.T) {
 		retryAfter  string
 		outcome     string
 		kept        bool
-		least, most time.Duration // the pause until the next attempt; 0: there is none
+		least, most time.Duration // bounds of the retry delay; 0 means no retry
 	}{
 		{404, "", gone, false, 0, 0},
 		{410, "", gone, false, 0, 0},
@@ -36,7 +36,7 @@ func TestWorker_MapsResponsesToOutcomes(t *testing.T) {
 		user := fmt.Sprintf("user%d-%d", c.status, len(c.retryAfter))
 		fx.register(user, subscription(s.URL+"/secret/"+user))
 		fx.say(fx.direct(user), "hello")
-		before := time.Now().Add(-time.Minute) // The server has a clock of its own.
+		before := time.Now().Add(-time.Minute) // The server's clock can differ from the test's.
 		s.next().reply(c.status, "", "Retry-After", c.retryAfter, "Location", s.URL+"/elsewhere")
 		counts[c.outcome]++
 		fx.counted("web_push", c.outcome, counts[c.outcome])
@@ -110,7 +110,7 @@ func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
 	for range maxUnprovenPerUser {
 		<-got
 	}
-	time.Sleep(50 * time.Millisecond) // For more of them, if they could.
+	time.Sleep(50 * time.Millisecond) // Give eve's other senders time to exceed the limit.
 	try("ann", "small.example")
 	if <-got != "ann" {
 		t.Error("eve has got more than their share")
@@ -138,7 +138,7 @@ func TestPool_KnownProvidersKeepCapacity(t *testing.T) {
 		}
 		w.updateHealth(s, sendResult{status: http.StatusCreated}, 0)
 		for range maxTimeouts {
-			w.updateHealth(s, sendResult{}.asGone(), 0) // As for an endpoint that is no URL.
+			w.updateHealth(s, sendResult{}.asGone(), 0) // An endpoint with an invalid URL gives this result.
 		}
 		if !w.isResponsive(s.pool) {
 			t.Errorf("%v is unproven because of requests that were never made", key)
@@ -278,7 +278,8 @@ func TestWorker_DefersRecentMessages(t *testing.T) {
 	}
 }
 
-// BenchmarkPush is all that a message and its notification cost: the commits, the badge, encryption, TLS, and the service itself.
+// BenchmarkPush measures the total cost of a message and its notification: commits, the badge count, encryption, TLS,
+// and the fake provider.
 func BenchmarkPush(b *testing.B) {
 	const people = 100
 	for _, dialogs := range []int{1, 50} {

@@ -42,7 +42,8 @@ func TestAbuse_StoreHasNoUsableSecrets(t *testing.T) {
 		}
 		return true
 	}))
-	fx.tenant.Key = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)) // A backup has all but the key.
+	// Simulate a backup, which contains everything except the signing key.
+	fx.tenant.Key = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	fx.Set(fx.tenant)
 	ann.refused(with(open), entity.Invalid)
 	ann.refused(&pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken}, entity.Unauthorized)
@@ -200,7 +201,7 @@ func TestRecycledNumber_CannotBypassSecondFactor(t *testing.T) {
 	eve.do(&pb.ResetSignInRequest{Ticket: req.Ticket})
 	fx.advance(7 * day)
 	eve.signIn(annNumber).inside(ann, false)
-	eve.list() // She has an account of her own.
+	eve.list() // Eve is signed in to a separate account.
 }
 
 func TestRefresh_ReuseSignsOutDevice(t *testing.T) {
@@ -228,7 +229,7 @@ func TestRefresh_ReuseSignsOutDevice(t *testing.T) {
 		ann.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
 		ann.signIn(annMail)
 		eve.refused(refresh("4", stolen), entity.Unauthorized)
-		ann.list() // The old token does not end the next sign-in.
+		ann.list() // Reusing the old token does not revoke the new sign-in.
 	}
 }
 
@@ -278,7 +279,8 @@ func TestAbuse_LongCodeWorksAfterExhaustion(t *testing.T) {
 	hers := ask(eve)
 	laptop.finish(with(p))
 	laptop.inside(ann, true)
-	laptop.refused(&pb.SetPasswordRequest{Password: password}, entity.Denied) // No carrier was asked about the SIM card.
+	// This sign-in did not check with the carrier for a SIM swap.
+	laptop.refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
 	hers.Answer = p.Answer
 	eve.refused(with(hers), entity.Expired)
 	hers.Challenge = ask(eve).Challenge

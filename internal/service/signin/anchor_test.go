@@ -13,14 +13,14 @@ import (
 	"kith/actors/pb"
 )
 
-// These thieves have had an unlocked phone for a minute, or read a mailbox that its owner has given up.
+// In these tests, the attacker briefly had the owner's unlocked phone, or can read a mailbox that the owner abandoned.
 
 const (
 	eveMail = "eve@thieves.example"
 	newMail = "new@example.org"
 )
 
-// settled returns a device whose account is older than any way back.
+// settled returns a device whose account is eight days old, so that all periods for undoing changes have passed.
 func settled(t *testing.T, to string) (*fixture, *app) {
 	fx := newFixture(t, "codes_per_day", 50, "code_resend_delay", time.Duration(0))
 	ann := fx.app().signIn(to)
@@ -63,7 +63,7 @@ func (a *app) locks() *app {
 	return a
 }
 
-// unlocks signs in with a code and that password.
+// unlocks signs in with a code and the second password that locks sets.
 func (a *app) unlocks(to string) *app {
 	a.t.Helper()
 	a.finish(&pb.FinishSignInRequest{Ticket: a.finish(with(a.code(to))).GetSecondFactor().GetTicket(), Proof: &pb.Proof{Answer: password}})
@@ -90,7 +90,8 @@ func (a *app) isOut() {
 
 func TestAnchor_FormerEmailRecoversAccount(t *testing.T) {
 	t.Parallel()
-	// The thief has confirmed on the phone. Each returns the device that they keep.
+	// The attacker has confirmed their identity on the owner's phone. Each case returns the device that the attacker
+	// keeps.
 	home := func(phone *app, to string) *app { return phone.app().signIn(to) }
 	for name, steal := range map[string]func(phone *app) *app{
 		"replaced": func(phone *app) *app { return home(phone.adds(eveMail), eveMail) },
@@ -176,7 +177,7 @@ func TestAnchor_FormerEmailRecoversAccount(t *testing.T) {
 			}
 			undo := &pb.FinishSignInRequest{Proof: proof, Reclaim: true}
 			ann.finish(undo)
-			ann.finish(undo) // The reply was lost.
+			ann.finish(undo) // Retry, as if the reply had been lost.
 			ann.inside(eve, true)
 			ann.signsInWith("MAIL a…@example.org")
 			eve.isOut()
@@ -229,7 +230,7 @@ func TestAnchor_NeedsEarlierSecondPassword(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).locks().advance(7 * day)
 	ann.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
-	ann.locks().adds(newMail) // To change it opens nothing.
+	ann.locks().adds(newMail) // Changing the second password must not allow a reclaim without it.
 	eve := fx.stranger(1)
 	ticket := eve.finish(eve.takingBack(annMail)).GetSecondFactor().GetTicket()
 	eve.inside(ann, false)
@@ -237,7 +238,8 @@ func TestAnchor_NeedsEarlierSecondPassword(t *testing.T) {
 	eve.refused(&pb.FinishSignInRequest{Ticket: ticket, Proof: eve.code(annMail)}, entity.Denied)
 	eve.refused(&pb.ResetSignInRequest{Ticket: ticket}, entity.Expired)
 
-	ann.refused(&pb.AddCredentialRequest{Proof: ann.code(annMail), Recovery: true}, entity.Conflict) // One mailbox would be both factors.
+	// The sign-in address cannot also be the recovery address, because one mailbox would provide both factors.
+	ann.refused(&pb.AddCredentialRequest{Proof: ann.code(annMail), Recovery: true}, entity.Conflict)
 	ann.do(&pb.SetPasswordRequest{Password: "a better one", Second: true})
 	laptop := fx.app()
 	ticket = laptop.finish(laptop.takingBack(annMail)).GetSecondFactor().GetTicket()
@@ -272,7 +274,8 @@ func TestAnchor_UndoesNewSecondPassword(t *testing.T) {
 	}
 	eve.do(&pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}})
 	fx.advance(6 * day)
-	fx.app().takesBack(newNumber).inside(eve, false) // It has come after the password.
+	// This number was added after the second password, so it cannot reclaim the account.
+	fx.app().takesBack(newNumber).inside(eve, false)
 
 	ann := fx.app()
 	proof := ann.code(annMail)

@@ -52,7 +52,7 @@ func (a *app) getsNoCode(to string) {
 	}
 }
 
-// stopRefills freezes the clock of the budgets.
+// stopRefills freezes the monotonic clock, so that the budgets for sending codes do not refill.
 func (fx *fixture) stopRefills() {
 	now := fx.Now()
 	fx.Monotonic = func() time.Time { return now }
@@ -67,7 +67,7 @@ func (fx *fixture) wantPhoneCodes(outcome string, want int) {
 	}
 }
 
-// With the default budgets, 51 addresses ask for 20 codes each.
+// An attacker requests 20 codes from each of 51 IP addresses, under the default budgets.
 func TestPumping_CostIsBoundedAndUsersSignIn(t *testing.T) {
 	t.Parallel()
 	for solves, sent := range map[bool]int{false: 50, true: 999} {
@@ -172,7 +172,8 @@ func TestProofOfWork_OnlyWhileCodesAreUnredeemed(t *testing.T) {
 	}
 	fx.app().code(annNumber)
 	fx.wantPhoneCodes(codeChallenged, 0)
-	fx.app().signIn(annNumber) // Redeeming a code that needed work gives the attacker no free one.
+	// Redeeming a code that required a proof of work does not earn the attacker a code without one.
+	fx.app().signIn(annNumber)
 	fx.app().code(newNumber)
 	fx.advance(day)
 	fx.app().code(newNumber)

@@ -178,12 +178,12 @@ func TestCode_PhoneUsesSignedWebhook(t *testing.T) {
 	ann.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: strings.TrimPrefix((<-got).From, sent.Caller)}))
 }
 
-// mailServer makes the codes of a fixture go to a server that talks as it likes.
+// mailServer makes the fixture send email to a fake SMTP server that handles each connection with talk.
 func (fx *fixture) mailServer(talk func(net.Conn)) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	must(fx.t, err)
 	fx.t.Cleanup(func() { must(fx.t, ln.Close()) })
-	go func() { // It ends with the listener.
+	go func() { // The goroutine exits when the listener closes.
 		for c, err := ln.Accept(); err == nil; c, err = ln.Accept() {
 			go talk(c)
 		}
@@ -198,7 +198,7 @@ func TestMail_SendsOnlyCodesWithOrigin(t *testing.T) {
 	mails := make(chan string, 3)
 	fx.mailServer(func(c net.Conn) {
 		smtp := textproto.NewConn(c)
-		_ = smtp.PrintfLine("220 ready") // The client reports what fails.
+		_ = smtp.PrintfLine("220 ready") // The client detects a failed write.
 		for line, err := smtp.ReadLine(); err == nil; line, err = smtp.ReadLine() {
 			if want := "RCPT TO:<" + local + "@xn--bcher-kva.example>"; strings.HasPrefix(line, "RCPT") && line != want {
 				t.Errorf("the server got %s, want %s", line, want)
@@ -235,7 +235,7 @@ func TestMail_HangingServerBlocksNoOthers(t *testing.T) {
 	connected.Add(maxUpstreamRequests)
 	fx.mailServer(func(c net.Conn) {
 		connected.Done()
-		_, _ = io.Copy(io.Discard, c) // Until the client gives up.
+		_, _ = io.Copy(io.Discard, c) // Stay silent until the client disconnects.
 	})
 	for i := range maxUpstreamRequests {
 		all.Go(func() { fx.stranger(i).refused(&pb.SendCodeRequest{To: fmt.Sprint(i, annMail)}, entity.Overloaded) })
@@ -244,7 +244,7 @@ func TestMail_HangingServerBlocksNoOthers(t *testing.T) {
 	ann := fx.app()
 	ann.refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded)
 	fx.configure(Config{})
-	ann.signIn(annMail) // The code that never came does not count.
+	ann.signIn(annMail) // The undelivered code does not count toward the limit.
 	all.Wait()
 }
 
@@ -266,7 +266,7 @@ func TestMail_LogOmitsAddress(t *testing.T) {
 func TestMail_RemoteServerNeedsTLS(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	fx.mailServer(func(c net.Conn) { // Somebody in between has removed STARTTLS.
+	fx.mailServer(func(c net.Conn) { // Simulate a man in the middle who strips STARTTLS.
 		fmt.Fprint(c, "220 ready\r\n")
 		for lines := bufio.NewScanner(c); lines.Scan(); fmt.Fprint(c, "250-hello\r\n250 AUTH PLAIN\r\n") {
 			if verb := lines.Text()[:4]; verb == "AUTH" || verb == "MAIL" {
@@ -274,7 +274,8 @@ func TestMail_RemoteServerNeedsTLS(t *testing.T) {
 			}
 		}
 	})
-	elsewhere := strings.Replace(fx.tenant.Mail.Server, "127.0.0.1", "LOCALHOST", 1) // It does not count as this machine.
+	// The uppercase name is not recognized as the local machine.
+	elsewhere := strings.Replace(fx.tenant.Mail.Server, "127.0.0.1", "LOCALHOST", 1)
 	fx.configure(Config{Mail: Mail{Server: elsewhere, From: annMail, User: "kith", Password: password}})
 	fx.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded)
 	if !strings.Contains(fx.logged.String(), "STARTTLS") {

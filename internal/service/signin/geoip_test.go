@@ -21,7 +21,7 @@ import (
 	"kith/actors/pb"
 )
 
-// mapFile writes a map in which stranger(n) is in the nth network.
+// mapFile writes a GeoIP database in which the address of stranger(n) has the nth record, and returns its path.
 func mapFile(t *testing.T, networks ...mm.Map) string {
 	tree, err := mmdbwriter.New(mmdbwriter.Options{IncludeReservedNetworks: true})
 	must(t, err)
@@ -42,7 +42,7 @@ func city(name, country mm.String, latitude, longitude mm.Float64) mm.Map {
 	}
 }
 
-// lastSignIn returns the city and the doubts of the latest entry in the security log.
+// lastSignIn returns the city and the risks of the latest entry in the security log.
 func (a *app) lastSignIn() string {
 	e := a.do(&pb.SecurityLogRequest{}).(*pb.SecurityLogResponse).Entries[0]
 	return fmt.Sprint(e.City, " ", e.Risks)
@@ -111,7 +111,7 @@ func TestSIMSwap_WaitsOnKnownNetwork(t *testing.T) {
 	var swapped atomic.Bool
 	hook := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		var sent struct{ Data codeMessage }
-		_ = json.NewDecoder(r.Body).Decode(&sent) // Without a code the sign-in fails.
+		_ = json.NewDecoder(r.Body).Decode(&sent) // A decoding error makes the sign-in fail below.
 		codes <- sent.Data.Code
 		fmt.Fprintf(out, `{"new_sim_card": %v}`, swapped.Load())
 	}))

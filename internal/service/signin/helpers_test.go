@@ -59,14 +59,14 @@ type fixture struct {
 	tenant Tenant
 	logged bytes.Buffer
 
-	mu     sync.Mutex // guards what is below
+	mu     sync.Mutex // guards the fields below
 	server *sim.Server
 	calls  []string // the methods of entities that were called
-	heard  []byte   // their requests, from which tells and timers are made
-	stops  string   // the method before which the server stops, once
+	heard  []byte   // the encoded requests of these calls, from which tells and timers derive
+	stops  string   // simulates one server stop, before the next call of this method
 }
 
-// newFixture returns a fixture with the limits of a real product.
+// newFixture returns a fixture with the "chatters" profile. keys holds alternating policy keys and values to override.
 func newFixture(t *testing.T, keys ...any) *fixture {
 	pol, _ := policy.Profile("chatters")
 	policy.KeyOf("proof_of_work_difficulty").Set(&pol, 2)
@@ -143,12 +143,12 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// An app is one installation.
+// app is one installation of a client app.
 type app struct {
 	*fixture
 	is     *pb.Installation
 	from   netip.Addr
-	tokens *pb.Tokens // nil: it has not signed in
+	tokens *pb.Tokens // nil until the app signs in
 }
 
 func (fx *fixture) app() *app {
@@ -206,7 +206,7 @@ func (a *app) refused(req proto.Message, want entity.Code) string {
 	return err.Error()
 }
 
-// code asks for a code, and reads it.
+// code requests a sign-in code, reads it from the mailbox, and returns it as a proof.
 func (a *app) code(to string) *pb.Proof {
 	a.t.Helper()
 	sent := a.askCode(to, "")
@@ -237,14 +237,14 @@ func (a *app) finish(req *pb.FinishSignInRequest) *pb.FinishSignInResponse {
 	return resp
 }
 
-// signIn signs in with a code, as far as that is enough.
+// signIn signs in with a code. The app stays signed out if the account requires a second factor.
 func (a *app) signIn(to string) *app {
 	a.t.Helper()
 	a.finish(with(a.code(to)))
 	return a
 }
 
-// second returns the request that adds a second proof to a first one.
+// second submits the first proof, and returns the request that completes the sign-in with the second proof.
 func (a *app) second(first, second *pb.Proof) *pb.FinishSignInRequest {
 	a.t.Helper()
 	more := a.finish(with(first)).GetSecondFactor()
@@ -254,7 +254,7 @@ func (a *app) second(first, second *pb.Proof) *pb.FinishSignInRequest {
 	return &pb.FinishSignInRequest{Ticket: more.Ticket, Proof: second}
 }
 
-// inside checks whether the app is in the account of another one.
+// inside checks that the app is signed in to owner's account if and only if want is true.
 func (a *app) inside(owner *app, want bool) {
 	a.t.Helper()
 	if got := a.tokens.GetUserId() == owner.tokens.UserId; got != want {

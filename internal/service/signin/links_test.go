@@ -10,7 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// shows begins to sign in with a link.
+// shows starts a sign-in by QR code. It returns the pending proof, and the request with which another device looks up
+// the link.
 func (a *app) shows() (*pb.Proof, *pb.ShowLinkRequest) {
 	p := &pb.Proof{Challenge: a.do(&pb.UseLinkRequest{}).(*pb.UseLinkResponse).Challenge}
 	return p, &pb.ShowLinkRequest{Link: a.finish(with(p)).GetLink()}
@@ -37,7 +38,8 @@ func TestLink_SignsInItsDeviceOnce(t *testing.T) {
 	}
 	laptop.finish(with(waits))
 	laptop.inside(ann, true)
-	laptop.refused(&pb.SetPasswordRequest{Password: password}, entity.Denied) // It has proved nothing itself.
+	// The linked device has not proved a credential itself.
+	laptop.refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
 	fx.advance(15 * time.Second)
 	ann.refused(link, entity.Expired)
 	ann.signOut(laptop)
@@ -88,7 +90,7 @@ func TestLink_ConfirmedDeviceKeepsOwnAttemptLimit(t *testing.T) {
 	ann.do(ann.reads(link))
 	laptop.finish(with(waits))
 	laptop.do(&pb.ConfirmIdentityRequest{Proof: laptop.code(annMail)})
-	for week := range 6 { // The time of the confirmation expires.
+	for week := range 6 { // Wait until the record of the confirmation time expires.
 		fx.advance(7 * day)
 		laptop.tokens = laptop.do(&pb.RefreshRequest{RequestId: fmt.Sprint(week), RefreshToken: laptop.tokens.RefreshToken}).(*pb.RefreshResponse).Tokens
 	}

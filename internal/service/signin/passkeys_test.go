@@ -17,14 +17,14 @@ import (
 	"kith/actors/pb"
 )
 
-// A passkey signs whatever it is told to, which no browser would. All have the same id.
+// passkey is a fake authenticator that, unlike a browser, signs any data. All instances have the same credential ID.
 type passkey struct {
 	key          ed25519.PrivateKey
 	user, origin string
 	flags        protocol.AuthenticatorFlags
 	uses         uint32
-	public       map[int]any // as COSE writes it
-	format       string      // of the attestation, which is empty
+	public       map[int]any // the public key in COSE format
+	format       string      // the format of the empty attestation
 }
 
 const passkeyID = "sixteen bytes id"
@@ -102,7 +102,8 @@ func TestPasskey_BoundToOriginAndOwner(t *testing.T) {
 	laptop.refused(signed, entity.Expired)
 	hers.uses = 5
 	laptop.finish(laptop.second(laptop.code(annMail), laptop.signs(hers)))
-	laptop.refused(with(laptop.signs(hers)), entity.Denied) // Its counter stands still, so this is a copy.
+	// The signature counter has not increased, which indicates a cloned passkey.
+	laptop.refused(with(laptop.signs(hers)), entity.Denied)
 }
 
 func TestPasskey_RejectsExpensiveKey(t *testing.T) {
@@ -115,6 +116,6 @@ func TestPasskey_RejectsExpensiveKey(t *testing.T) {
 	k.public = rsa(8192)
 	eve.refused(eve.offers(k), entity.Denied)
 	k.public = rsa(4096)
-	k.format = "packed" // It would be refused if the attestation were checked.
+	k.format = "packed" // This format would be rejected if the server verified the attestation.
 	eve.do(eve.offers(k))
 }

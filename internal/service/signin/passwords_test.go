@@ -125,7 +125,8 @@ func TestSignUp_InterruptedLeavesCompleteAccount(t *testing.T) {
 
 	fx.stops = "Logins.SignInDevice"
 	fx.app().refused(signUp(gardener), entity.Unknown)
-	for _, days := range []time.Duration{153, 23, 6, 1} { // Nobody comes back, so it ends like any idle account, after three warnings.
+	// The sign-up is never retried, so the account is deleted like any idle account, after three warnings.
+	for _, days := range []time.Duration{153, 23, 6, 1} {
 		fx.advance(days * day)
 	}
 	if !fx.app().finish(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"})).Created {

@@ -56,7 +56,8 @@ func TestPhoneChange_LostNumberWaitsWeek(t *testing.T) {
 		"unless the old number signs in": func(ann, _ *app) { ann.stranger(1).signIn(annNumber) },
 		"unless its token is stolen": func(ann, _ *app) {
 			for _, id := range []string{"first", "thief"} {
-				_, _ = ann.try(&pb.RefreshRequest{RequestId: id, RefreshToken: ann.tokens.RefreshToken}) // The second one is refused.
+				// The second refresh reuses the token and is rejected.
+				_, _ = ann.try(&pb.RefreshRequest{RequestId: id, RefreshToken: ann.tokens.RefreshToken})
 			}
 		},
 		"unless another account gets it": func(ann, _ *app) { ann.app().signIn(newNumber) },
@@ -97,16 +98,16 @@ func TestPhoneChange_LostNumberKeepsOtherChecks(t *testing.T) {
 		return &pb.AddCredentialRequest{Proof: a.code(newNumber), NumberLost: true}
 	}
 	req := lost(eve)
-	eve.refused(req, entity.Denied) // It waits.
+	eve.refused(req, entity.Denied) // Eve's device is still in its waiting period.
 	eve.tokens = ann.tokens
-	eve.refused(req, entity.Denied) // It has only a token.
+	eve.refused(req, entity.Denied) // A stolen token is not enough.
 	ann.refused(&pb.AddCredentialRequest{Proof: ann.code("eve@example.org"), NumberLost: true}, entity.Denied)
 
 	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annNumber)})
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail)})
 	fx.advance(time.Hour)
 	req = lost(ann)
-	ann.refused(req, entity.Denied) // She can confirm with her address.
+	ann.refused(req, entity.Denied) // Ann has an email address, so she must confirm her identity with it first.
 	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annMail)})
 	ann.do(&pb.RemoveCredentialRequest{Id: 1})
 	ann.do(&pb.AddCredentialRequest{Proof: req.Proof})

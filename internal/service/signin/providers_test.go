@@ -20,8 +20,8 @@ import (
 	"kith/actors/pb"
 )
 
-// fakeProvider starts a provider whose codes are the claims that it then signs. The browser tests sign
-// in at a real one.
+// fakeProvider starts an OpenID Connect provider that treats each authorization code as the claims to sign. The browser
+// tests use a real provider.
 func fakeProvider(t *testing.T) Provider { return fakeProviderAt(t, "", "SELF") }
 
 // fakeProviderAt serves its discovery document under path. In issuer, SELF stands for its own origin.
@@ -46,7 +46,7 @@ func fakeProviderAt(t *testing.T, path, issuer string) Provider {
 	return Provider{Issuer: server.URL + path, ClientID: "kith"}
 }
 
-// returns comes back from a provider, which says the usual except for some claims.
+// returns simulates the redirect back from a provider, and returns the proof. except overrides the default claims.
 func (a *app) returns(provider string, except map[string]any) *pb.Proof {
 	sent := a.do(&pb.UseProviderRequest{Provider: provider}).(*pb.UseProviderResponse)
 	to, err := url.Parse(sent.Url)
@@ -72,7 +72,8 @@ func TestProvider_LinksBySubjectNotEmail(t *testing.T) {
 	ann.do(&pb.AddCredentialRequest{Proof: ann.returns("good", nil)})
 	laptop.finish(with(laptop.returns("good", nil)))
 	laptop.inside(ann, true)
-	for provider, subject := range map[string]string{"evil": "17", "good": "18"} { // Both say that they have her address.
+	// Both external accounts claim ann's email address.
+	for provider, subject := range map[string]string{"evil": "17", "good": "18"} {
 		eve.finish(with(eve.returns(provider, map[string]any{"sub": subject})))
 		eve.inside(ann, false)
 	}

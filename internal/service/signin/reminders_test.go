@@ -9,7 +9,7 @@ import (
 	"kith/actors/pb"
 )
 
-// These thieves have the owner's unlocked phone for a few minutes.
+// In these tests, the attacker has the owner's unlocked phone for a few minutes.
 
 func (a *app) accepts(other *app) {
 	a.do(&pb.RecognizeDeviceRequest{DeviceId: other.claims().Device})

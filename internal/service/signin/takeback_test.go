@@ -16,7 +16,7 @@ import (
 	"kith/internal/outbound"
 )
 
-// decoy passes a name through a new account.
+// decoy creates an account with the given address or number, and then adds a new email address of the attacker to it.
 func (fx *fixture) decoy(to string) *app {
 	other := fx.stranger(int(fx.Now().Unix()))
 	other.finish(&pb.FinishSignInRequest{Proof: other.code(to), IgnoreFormer: true})
@@ -39,7 +39,7 @@ func TestTakeBack_SurvivesDecoyAccount(t *testing.T) {
 			ann := fx.app()
 			undo := ann.takingBack(annMail)
 			ann.finish(undo)
-			ann.finish(undo) // The reply was lost.
+			ann.finish(undo) // Retry, as if the reply had been lost.
 			ann.inside(phone, true)
 			ann.signsInWith("MAIL a…@example.org")
 		})
@@ -159,7 +159,7 @@ func TestTakeBack_OwnersRemovalsAreFinal(t *testing.T) {
 		"after a new address": func(ann *app) {
 			ann.confirms(annMail).adds(newMail).advance(day)
 			ann.confirms(newMail).removes(pb.Credential_PHONE)
-			ann.advance(6*day + time.Hour) // The way back of the old address is over.
+			ann.advance(6*day + time.Hour) // The old address can no longer reclaim the account.
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -297,10 +297,12 @@ func TestTakeBack_RejectsUsedCode(t *testing.T) {
 	ann := fx.app()
 	proof := ann.code(annMail)
 	ann.finish(with(proof))
-	ann.refused(&pb.FinishSignInRequest{Proof: proof, Reclaim: true}, entity.Expired) // It must not pass for a repeat.
+	// A reclaim with the used code must not be treated as a retry of the sign-in.
+	ann.refused(&pb.FinishSignInRequest{Proof: proof, Reclaim: true}, entity.Expired)
 }
 
-// The server sees the same as when a thief has kept the phone, and the owner comes on a new one.
+// Without a second password, an attacker who controls the recovery credential can reclaim the account. The server
+// cannot distinguish this attacker from an owner whose phone was stolen.
 func TestAnchor_CompromisedWinsWithoutSecondPassword(t *testing.T) {
 	t.Parallel()
 	for _, guarded := range []bool{false, true} {
@@ -326,7 +328,7 @@ func TestPhoneChange_PendingCannotTakeActiveNumber(t *testing.T) {
 			fx.advance(25 * day)
 			decoy := fx.app().signIn(newNumber)
 			fx.advance(time.Hour)
-			// The gateway names her if it asks just after a thief has removed the number.
+			// The sign-in service sets Replaces to ann if it looks up the number just after an attacker has removed it.
 			must(t, decoy.directly(&pb.StoreCredentialRequest{Proved: challenge(number), Replaces: ann.tokens.UserId, NumberLost: true, Present: true}))
 			fx.advance(6 * day)
 			if used {
@@ -345,7 +347,7 @@ func TestAnchor_RecoversAfterMoveToOtherAccount(t *testing.T) {
 	fx.advance(5 * day)
 	decoy := fx.decoy(annMail)
 	ann.takesBack(annMail).advance(3 * day)
-	fx.app().signIn(annMail).inside(ann, true) // The decoy is not offered.
+	fx.app().signIn(annMail).inside(ann, true) // The sign-in does not offer the decoy account.
 	decoy.finish(&pb.FinishSignInRequest{Proof: decoy.code(annMail), Reclaim: true, UserId: decoy.tokens.UserId})
 	fx.app().takesBack(annMail).inside(ann, true)
 }
@@ -453,7 +455,7 @@ func TestTakeBack_CancelsScheduledMessages(t *testing.T) {
 	ann := fx.stranger(1).takesBack(annMail)
 	phone.do(scheduled("send money"))
 	fx.advance(day)
-	must(t, phone.directly(scheduled("more money"))) // It was already authenticated.
+	must(t, phone.directly(scheduled("more money"))) // Simulate a request that was already authenticated.
 	ann.do(scheduled("I am back"))
 	if all := ann.do(&pb.ScheduledRequest{ConversationId: group}).(*pb.ScheduledResponse).Messages; !all[0].Stopped || all[2].Stopped {
 		t.Errorf("her list has %v", all)
@@ -504,14 +506,16 @@ func TestCodeReserve_SurvivesUnreachableNumber(t *testing.T) {
 	fx.Set(fx.tenant)
 	for i := range 20 {
 		fx.stranger(10 + i).try(&pb.SendCodeRequest{To: newNumber})
-		fx.stranger(40 + i).try(&pb.SendCodeRequest{To: annNumber}) // Nor does a code that was not sent count as sent.
+		// A code whose delivery failed must not count as sent.
+		fx.stranger(40 + i).try(&pb.SendCodeRequest{To: annNumber})
 	}
 	fx.configure(Config{})
 	fx.advance(failedPause)
 	fx.stranger(1).takesBack(annNumber).list()
 }
 
-// A service that answers too late may have sent the code, and charges for it.
+// Failed deliveries must be limited too, because an SMS provider that times out may still send the code and charge for
+// it.
 func TestCodeReserve_LimitsFailures(t *testing.T) {
 	t.Parallel()
 	const numbers, reserve = 5, 10 + 2 // for existing and for urgent accounts
@@ -568,7 +572,7 @@ func TestCodeReserve_ServesAnchorWhenPrefixIsExhausted(t *testing.T) {
 			steal(phone)
 			fx.stranger(2).try(&pb.SendCodeRequest{To: nearNumber(1)})
 			own.code(nearNumber(3)) // The reserve of known devices is used up, too.
-			for i := range 5 {      // So is the reserve of existing accounts.
+			for i := range 5 {      // Use up the reserve for existing accounts.
 				fx.stranger(10 + i).code(nearNumber(3))
 			}
 			fx.stranger(3).getsNoCode(nearNumber(2))

@@ -23,9 +23,9 @@ type entityTakeover struct {
 	*rand.Rand
 	user           string
 	owners, thiefs []*pb.Credential
-	codes          []*pb.Credential // the owner's that the thief can prove now
-	second         *pb.Credential   // the owner's, if they have one
-	devices        []string         // the thief's
+	codes          []*pb.Credential // the owner's credentials that the thief can currently prove
+	second         *pb.Credential   // the owner's second password, if any
+	devices        []string         // the thief's devices
 	trace          []string
 }
 
@@ -66,7 +66,8 @@ func (s *entityTakeover) play() {
 	s.codes = nil
 	s.trace = append(s.trace, "no more codes")
 	s.attackUntil(began.Add([]time.Duration{time.Hour, 3 * day, 7*day - time.Hour}[s.IntN(3)]))
-	if due := changed.Add(7*day + time.Minute); due.After(s.Now()) { // Until then the anchor is an address that they have given up.
+	// Until due, the recovery credential is still the address that the owner gave up.
+	if due := changed.Add(7*day + time.Minute); due.After(s.Now()) {
 		s.attackUntil(due)
 	}
 	s.advance(10 * time.Minute)
@@ -91,7 +92,8 @@ func (s *entityTakeover) play() {
 	}
 }
 
-// settle gives the owner an account. It returns when they have replaced their anchor, if they have.
+// settle creates the owner's account. It returns the time at which the owner replaced their recovery credential, or the
+// zero time.
 func (s *entityTakeover) settle() (changed time.Time) {
 	s.owners = s.credentials("owner", pb.Credential_MAIL, pb.Credential_PHONE, pb.Credential_PASSWORD)
 	s.Shuffle(3, func(i, j int) { s.owners[i], s.owners[j] = s.owners[j], s.owners[i] })
@@ -129,7 +131,7 @@ func (s *entityTakeover) settle() (changed time.Time) {
 		does(&pb.StoreCredentialRequest{Proved: s.proof(s.owners[0])})
 	}
 	s.advance([]time.Duration{time.Hour, 3 * day, 7*day - 2*time.Hour}[s.IntN(3)])
-	does(&pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix()}) // So the account is not dormant.
+	does(&pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix()}) // Connect, so that the account is not dormant.
 	for _, c := range s.owners {
 		if c.Method.Leads() {
 			s.codes = append(s.codes, c)
@@ -145,7 +147,8 @@ func (s *entityTakeover) credentials(whose string, ways ...pb.Credential_Method)
 	return all
 }
 
-// proof is what the gateway makes of a code or a password. It cannot tell a recovery address from another one.
+// proof returns the proof that the sign-in service creates from a code or a password. The service cannot distinguish a
+// recovery address from other email addresses.
 func (s *entityTakeover) proof(c *pb.Credential) *pb.VerifiedProof {
 	c = c.CloneVT()
 	if c.Method == pb.Credential_RECOVERY_MAIL {
@@ -174,7 +177,7 @@ func (s *entityTakeover) takesBack(c *pb.Credential) bool {
 	return resp.GetIssuedAt() != 0
 }
 
-// attackUntil lets the thief move until a time.
+// attackUntil performs random attacker actions while advancing the clock to until.
 func (s *entityTakeover) attackUntil(until time.Time) {
 	for range 3 {
 		for range s.IntN(8) {
@@ -190,12 +193,14 @@ func (s *entityTakeover) move() {
 	device := s.devices[s.IntN(len(s.devices))]
 	any := func() *pb.Credential { return provable[s.IntN(len(provable))] }
 	first := any()
-	for first.Method == pb.Credential_SECOND_PASSWORD { // The gateway takes it only after another proof.
+	// The sign-in service accepts a second password only after another proof.
+	for first.Method == pb.Credential_SECOND_PASSWORD {
 		first = any()
 	}
 	for _, c := range provable {
 		if s.IntN(3) == 0 {
-			_, _ = s.asks(device, &pb.ConfirmLoginRequest{Proved: s.proof(c), Number: s.IntN(4) == 0}) // Most moves are refused.
+			// Most of the attacker's calls are rejected.
+			_, _ = s.asks(device, &pb.ConfirmLoginRequest{Proved: s.proof(c), Number: s.IntN(4) == 0})
 		}
 	}
 	var req proto.Message
@@ -224,5 +229,5 @@ func (s *entityTakeover) move() {
 	default:
 		req = allOthers()
 	}
-	_, _ = s.asks(device, req) // As above.
+	_, _ = s.asks(device, req) // Most of the attacker's calls are rejected.
 }

@@ -18,18 +18,17 @@ import (
 
 var games = flag.Int("games", 60, "how many random thieves try to keep an account")
 
-// takeover is a randomized account takeover. The attacker first has the owner's phone and its
-// codes, then for some days only the phone and any credentials gained, perhaps after weeks in which
-// the anchor works. The owner takes the account back once. The attacker continues during the
-// waiting period, and must never get in afterwards.
+// takeover is a randomized account takeover. At first, the attacker has the owner's phone and receives its codes.
+// Later, the attacker has only the phone and the credentials gained so far. The owner reclaims the account once,
+// possibly weeks later. The attacker keeps trying during the waiting period, and must have no access afterward.
 type takeover struct {
 	*fixture
 	*rand.Rand
 	user     string
-	owners   []string // names, the oldest first
+	owners   []string // the owner's credentials, oldest first
 	thiefs   []string
-	provable []string // what the thief can prove now
-	devices  []*app   // the thief's; the first is the phone
+	provable []string // the credentials that the thief can currently prove
+	devices  []*app   // the thief's devices, starting with the stolen phone
 	trace    []string
 }
 
@@ -108,12 +107,12 @@ func (tk *takeover) play(seed int) {
 	tk.checkOwner(tk.recover())
 }
 
-// quiet reports whether there is nothing of which devices warn.
+// quiet reports whether the account has neither a former credential nor a second password, so devices show no warning.
 func quiet(account *pb.GetLoginStateResponse) bool {
 	return account.Former == nil && pb.FindCredential(account.Credentials, pb.Credential_SECOND_PASSWORD, "") == nil
 }
 
-// checkOwner checks that the owner is alone in the account, and stays so.
+// checkOwner checks that only the owner can access the account, both now and a week later.
 func (tk *takeover) checkOwner(ann *app) {
 	for _, wait := range []time.Duration{time.Minute, 7 * day} {
 		tk.advance(wait)
@@ -136,10 +135,10 @@ func (tk *takeover) checkOwner(ann *app) {
 	}
 }
 
-// recover is what docs/accounts.md tells people. The thief moves for as long as it waits.
+// recover reclaims the account as docs/accounts.md describes. The attacker keeps acting during the waiting period.
 func (tk *takeover) recover() *app {
 	ann := tk.app()
-	tk.advance(10 * time.Minute) // One of the thief may just have ended.
+	tk.advance(10 * time.Minute) // A reclaim by the attacker may have just ended.
 	if tk.IntN(4) > 0 {
 		ann = tk.stranger(1)
 	}
@@ -163,7 +162,7 @@ func (tk *takeover) recover() *app {
 	return ann
 }
 
-// move does one thing, which the server may refuse.
+// move performs one random attacker action, which the server may reject.
 func (tk *takeover) move() {
 	i := tk.IntN(len(tk.devices))
 	name := tk.provable[tk.IntN(len(tk.provable))]
@@ -225,7 +224,7 @@ func (tk *takeover) move() {
 	tk.trace = append(tk.trace, fmt.Sprintf("%s device %d %s: %v", tk.Now().Format("02 15:04"), i, what, err))
 }
 
-// strikes uses each name of the thief to remove the owner's oldest.
+// strikes signs in with each of the attacker's credentials, and tries to remove the owner's oldest credential.
 func (tk *takeover) strikes(oldest *pb.Credential) {
 	for _, name := range tk.thiefs {
 		if eve := tk.app(); tk.enters(eve, name, &pb.FinishSignInRequest{IgnoreFormer: true}) {
@@ -236,7 +235,7 @@ func (tk *takeover) strikes(oldest *pb.Credential) {
 	}
 }
 
-// usesUpCodes answers all codes that unknown devices get for a name, the long ones too.
+// usesUpCodes exhausts the codes, including long codes, that unknown devices can request for a credential.
 func (tk *takeover) usesUpCodes(c *pb.Credential) {
 	tk.trace = append(tk.trace, "uses up the codes")
 	rq := &request{Service: tk.Service, ctx: tk.t.Context()}
@@ -253,7 +252,7 @@ func (tk *takeover) usesUpCodes(c *pb.Credential) {
 	tk.t.Fatal("the codes do not end")
 }
 
-// look returns what the server knows of an account.
+// look returns an account's login state.
 func (fx *fixture) look(user string) *pb.GetLoginStateResponse {
 	who := entity.UserCaller(1, user, "observer")
 	resp, err := call[*pb.GetLoginStateResponse](&request{Service: fx.Service, ctx: fx.t.Context()}, who, &pb.GetLoginStateRequest{})
@@ -261,7 +260,8 @@ func (fx *fixture) look(user string) *pb.GetLoginStateResponse {
 	return resp
 }
 
-// confirm proves all that the thief can on a device, and returns the credentials of its account.
+// confirm confirms the attacker's identity on a device with every available proof, and returns the account's
+// credentials.
 func (tk *takeover) confirm(eve *app) []*pb.CredentialItem {
 	eve.directly(&pb.ConfirmLoginRequest{Proved: tk.password(pb.Credential_SECOND_PASSWORD)})
 	if eve.tokens.UserId != tk.user {
@@ -280,12 +280,14 @@ func (tk *takeover) confirm(eve *app) []*pb.CredentialItem {
 	return eve.list().Credentials
 }
 
-// password is the thief's, as the gateway passes it on. Hashing it would take most of the time.
+// password returns an already verified proof of the attacker's password. Real hashing would dominate the test's run
+// time.
 func (tk *takeover) password(way pb.Credential_Method) *pb.VerifiedProof {
 	return &pb.VerifiedProof{Id: tk.Uint64(), Credential: &pb.Credential{Method: way, Name: fmt.Sprint("the thief's ", way)}}
 }
 
-// enters reports whether a name gets a device into the owner's account. If it gets in nowhere, it stays where it is.
+// enters signs in with a credential, and reports whether the device reached the owner's account. If the sign-in fails,
+// the device keeps its tokens.
 func (tk *takeover) enters(a *app, name string, req *pb.FinishSignInRequest) bool {
 	req.Proof = a.proves(name)
 	reply, _ := a.try(req)
@@ -296,7 +298,7 @@ func (tk *takeover) enters(a *app, name string, req *pb.FinishSignInRequest) boo
 	return resp.GetTokens().GetUserId() == tk.user
 }
 
-// proves proves an address, a number, or a subject of the provider "good".
+// proves returns a proof for an email address, a phone number, or a subject of the provider "good".
 func (a *app) proves(name string) *pb.Proof {
 	a.t.Helper()
 	if strings.HasPrefix(name, "subject") {

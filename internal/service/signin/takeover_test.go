@@ -15,7 +15,7 @@ import (
 	"kith/gateway/httpapi"
 )
 
-// These thieves have got in: with a password, with one code, or with a token.
+// In these tests, the attacker has gained access with a password, a single code, or a token.
 
 var gardener = &pb.Proof{Name: "gardener", Answer: password}
 
@@ -124,7 +124,8 @@ func TestRecycledNumber_UsedAccountIsNotIdle(t *testing.T) {
 		must(t, err)
 	}
 	fx.app().signIn(annNumber).inside(ann, true)
-	fx.app().signIn(nearNumber(1)).inside(bot, false) // A key does not know who has the number now.
+	// Calls with a server key do not show that the user still owns the number.
+	fx.app().signIn(nearNumber(1)).inside(bot, false)
 }
 
 func TestRefresh_RateLimitDoesNotHideReuse(t *testing.T) {
@@ -187,7 +188,7 @@ func TestTakeover_AttackerCannotApproveNextDevice(t *testing.T) {
 	if warned := ann.list().Unusual; len(warned) != 3 {
 		t.Errorf("the owner is warned of %v, want three devices", warned)
 	}
-	ann.signOut(ann) // Now the next device is the oldest, and there is nobody else to ask.
+	ann.signOut(ann) // The neighbor's device is now the oldest, so it can approve other devices.
 	neighbor.do(mine)
 	eve.do(&pb.SetPasswordRequest{Password: password})
 }
@@ -215,7 +216,8 @@ func TestPassword_ReservesCapacityForKnownDevices(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	for i := range uint64(hashing.Stats().Capacity) {
-		_, _ = hashing.Take(limiter.Party{Tenant: 1, Account: 1 + i, Anonymous: true}, 1) // Most of the networks get nothing.
+		// Most of these calls are rejected.
+		_, _ = hashing.Take(limiter.Party{Tenant: 1, Account: 1 + i, Anonymous: true}, 1)
 	}
 	fx.stranger(1).refused(with(gardener), entity.Exhausted)
 	ann.finish(with(gardener))
@@ -334,7 +336,7 @@ func TestPendingDevice_EvictsNoOther(t *testing.T) {
 			fx.advance(time.Minute)
 			ann.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
 
-			for i := range 5 { // Those that never connect do not add up.
+			for i := range 5 { // Pending devices that never connect must not accumulate.
 				android(fx.stranger(3 + i))
 				fx.advance(day)
 			}
@@ -372,7 +374,8 @@ func TestSignUp_WaitsForErasureToReachName(t *testing.T) {
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
 	rq := &request{Service: fx.Service, ctx: t.Context(), tenant: fx.tenants.Of(fx.Tenants.Get(1))}
 	_, c, _ := rq.address(annMail)
-	_, err := call[proto.Message](rq, rq.as(eve.tokens.UserId), &pb.ClaimLoginNameRequest{Name: c.Name}) // As if the tells were still on their way.
+	// Claim the name again, as if the erasure's tells had not arrived yet.
+	_, err := call[proto.Message](rq, rq.as(eve.tokens.UserId), &pb.ClaimLoginNameRequest{Name: c.Name})
 	must(t, err)
 	again.refused(with(again.code(annMail)), entity.Overloaded)
 }

@@ -152,7 +152,7 @@ func TestAttempt_LimitsResponseBody(t *testing.T) {
 	if err := fx.perform(1, 1); err != nil {
 		t.Errorf("error = %v; want none, because the status was 2xx", err)
 	}
-	const buffers = 16 << 20 // What the kernel may buffer on both sides.
+	const buffers = 16 << 20 // An upper bound for the kernel's socket buffers on both sides.
 	if n := wait(t, wrote); n > buffers {
 		t.Errorf("the endpoint could write %d bytes", n)
 	}
@@ -214,7 +214,7 @@ func TestAttempt_SlowBodySucceeds(t *testing.T) {
 func TestAttempt_NeedsValidCertificate(t *testing.T) {
 	t.Parallel()
 	s := httptest.NewUnstartedServer(status(200))
-	s.Config.ErrorLog = log.New(io.Discard, "", 0) // It would log every failed handshake.
+	s.Config.ErrorLog = log.New(io.Discard, "", 0) // The test server would log every failed handshake.
 	s.StartTLS()
 	t.Cleanup(s.Close)
 	plain, _ := endpointOf(t, status(200))
@@ -273,8 +273,8 @@ func hijack(t testing.TB, bytes string) http.HandlerFunc {
 	}
 }
 
-// Whatever an endpoint does, the log and the errors contain nothing of the event, the URL or
-// the secret. The host stores the errors of tasks that it gives up.
+// Logs and errors must never contain the event, the URL or the secret, regardless of the endpoint's response. Errors
+// matter because the host stores them with dead letters.
 func TestAttempt_LogsNoSecrets(t *testing.T) {
 	t.Parallel()
 	answers := map[string]http.HandlerFunc{
@@ -344,8 +344,7 @@ func TestAttempt_SkipsTenantWithoutWebhook(t *testing.T) {
 	}
 }
 
-// However a URL writes the address of this machine, even as a name that resolves to it, it
-// is refused.
+// The worker must refuse a loopback address in any notation, including a host name that resolves to one.
 func TestAttempt_NeverDialsLoopback(t *testing.T) {
 	t.Parallel()
 	connections := make(chan net.Conn, 100)
@@ -369,7 +368,8 @@ func TestAttempt_NeverDialsLoopback(t *testing.T) {
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			fx := serving(t, map[string]outbound.Webhook{"acme": {URL: "http://example.com/", Secret: secret(firstKey), InsecureHTTP: true}})
-			fx.queue(1).endpoint.url = fmt.Sprintf("http://%s:%s/?canary=1", name, port) // Validate would refuse some of them.
+			// Set the URL directly, because Validate would reject some of these hosts.
+			fx.queue(1).endpoint.url = fmt.Sprintf("http://%s:%s/?canary=1", name, port)
 			fx.says(1, "hello")
 			if err := fx.perform(1, 1); err == nil {
 				t.Error("the event was delivered")

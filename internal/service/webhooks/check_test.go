@@ -14,7 +14,7 @@ import (
 	"kith/internal/outbound"
 )
 
-// checked has the webhook check one of ann's messages.
+// checked sends a message from ann to the webhook for checking, and returns the outcome.
 func (fx *fixture) checked(text string) entity.Outcome {
 	fx.t.Helper()
 	return wait(fx.t, fx.beginCheck("ann", text))
@@ -110,7 +110,8 @@ func TestCheck_BurstLeavesCapacity(t *testing.T) {
 	t.Parallel()
 	fx := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
 	for range maxChecks {
-		_, _ = fx.checks.Take(limiter.PartyOf(entity.UserCaller(1, "ann", "")), 1) // The last ones fail.
+		// The last calls exceed ann's share and fail.
+		_, _ = fx.checks.Take(limiter.PartyOf(entity.UserCaller(1, "ann", "")), 1)
 	}
 	for user, want := range map[string]bool{"ann": true, "bob": false} {
 		if resp, _ := wait(t, fx.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {
@@ -168,7 +169,7 @@ func TestCheck_OneAtATimePerSender(t *testing.T) {
 	}))
 	defer server.Close()
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
-	for range 2 { // Also after quick answers: the next texts may be longer.
+	for range 2 { // The limit still applies after fast responses, because later checks may be slower.
 		for _, over := range []<-chan entity.Outcome{fx.beginCheck("ann", "one"), fx.beginCheck("ann", "two")} {
 			wait(t, over)
 		}

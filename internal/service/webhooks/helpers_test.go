@@ -31,7 +31,7 @@ const testTimeout = 20 * time.Second
 // with 1.
 var tenantNames = []string{"acme", "bolt", "core"}
 
-// Two secrets in binary. secret returns them as a configuration has them.
+// Two raw signing keys. The function secret encodes them in the configuration's format.
 var (
 	firstKey  = bytes.Repeat([]byte("first"), 6)
 	secondKey = bytes.Repeat([]byte("second"), 6)
@@ -39,7 +39,7 @@ var (
 
 func secret(key []byte) string { return "whsec_" + base64.StdEncoding.EncodeToString(key) }
 
-// local returns a webhook that leads to a server of the test.
+// local returns a webhook configuration that allows a local test server.
 func local(url string) outbound.Webhook {
 	return outbound.Webhook{URL: url, Secret: secret(firstKey), InsecureHTTP: true, InsecurePrivateAddresses: true}
 }
@@ -83,7 +83,7 @@ func newFixture(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	return fx
 }
 
-// serving returns a fixture that serves.
+// serving returns a fixture whose Worker is running.
 func serving(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	t.Helper()
 	fx := newFixture(t, hooks)
@@ -93,7 +93,7 @@ func serving(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 
 func (fx *fixture) serve() { fx.Serve(fx) }
 
-// Submit returns what the webhooks feature would return.
+// Submit simulates the replies of the webhooks feature.
 func (fx *fixture) Submit(call *entity.Call, done func(entity.Result)) {
 	fx.mu.Lock()
 	defer fx.mu.Unlock()
@@ -122,7 +122,7 @@ func (fx *fixture) says(seq uint64, text string) {
 	fx.shown[seq] = &pb.ShowWebhookResponse{Type: "message.sent", Event: &pb.Event{Type: 0x10, Seq: seq, At: 1_700_000_000_123, By: "ann", Body: body}}
 }
 
-// conversation has all events.
+// conversation is the ID of the conversation that contains the fixture's events.
 const conversation = 4711
 
 // begin starts the delivery of an event. The channel receives the outcome.

@@ -24,7 +24,6 @@ import (
 	"kith/storage"
 )
 
-// must ends the test if there is an error.
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -106,11 +105,12 @@ func call[Resp any](r *hostFixture, user, method string, req entity.Message) Res
 	return result.Reply.(Resp)
 }
 
-// direct opens a conversation of two users, which has one event then.
+// direct opens a direct conversation between two users. Its log then has one event.
 func (r *hostFixture) direct(a, b string) uint64 {
 	r.t.Helper()
 	call[*pb.OpenDirectResponse](r, a, "Directs.Open", &pb.OpenDirectRequest{UserId: b})
-	return call[*pb.OpenDirectResponse](r, b, "Directs.Open", &pb.OpenDirectRequest{UserId: a}).ConversationId // Otherwise they would have to accept a request.
+	// Open both sides, so that b does not have to accept a message request.
+	return call[*pb.OpenDirectResponse](r, b, "Directs.Open", &pb.OpenDirectRequest{UserId: a}).ConversationId
 }
 
 func (r *hostFixture) say(conversation uint64, text string) uint64 {
@@ -119,8 +119,7 @@ func (r *hostFixture) say(conversation uint64, text string) uint64 {
 	return call[*pb.SendResponse](r, "ann", "Messages.Send", &pb.SendRequest{ConversationId: conversation, Content: content}).Seq
 }
 
-// parks waits until the given number of dead letters is durable. Between two checks it
-// makes a call that has to wait for its turn, so that it does not have to sleep.
+// parks waits until want dead letters are durable. Between checks, it runs a command instead of sleeping.
 func (r *hostFixture) parks(conversation uint64, want int) {
 	r.t.Helper()
 	for deadline := time.Now().Add(testTimeout); ; {
@@ -142,7 +141,7 @@ type recorder struct {
 	down     atomic.Bool   // refuses every request
 	flaky    atomic.Bool   // refuses every second request
 	requests chan struct{} // one for each request
-	number   atomic.Int32  // of requests so far
+	number   atomic.Int32  // the number of requests so far
 	kept     chan recordedEvent
 }
 
@@ -283,8 +282,8 @@ func TestDelivery_ReplaysDeadLetters(t *testing.T) {
 	r.stop()
 }
 
-// BenchmarkRequest measures the parts of the HTTP request for one event. BenchmarkFollowers in
-// package bench measures what comes before it.
+// BenchmarkRequest measures each stage of the HTTP request for one event. BenchmarkFollowers in package bench measures
+// the work before the request.
 func BenchmarkRequest(b *testing.B) {
 	receiver := httptest.NewServer(status(http.StatusNoContent))
 	defer receiver.Close()

@@ -155,8 +155,8 @@ func TestWorker_SerializesFailingEndpoint(t *testing.T) {
 	}
 }
 
-// While an endpoint is down, its tasks fail at once with its last error, so that the host can
-// give up those that are too old. Occasionally one of them is attempted.
+// While an endpoint is down, its deliveries fail immediately with the last error, so that the host can abandon old
+// events. The worker occasionally attempts one delivery as a probe.
 func TestWorker_BreakerLimitsAttempts(t *testing.T) {
 	t.Parallel()
 	var code atomic.Int32
@@ -203,7 +203,8 @@ func TestWorker_BreakerLimitsAttempts(t *testing.T) {
 	}
 }
 
-// Somebody may be able to provoke an error, for example with a name that a firewall refuses.
+// A user may be able to make the endpoint reject an event, for example with a name that a firewall blocks. This must
+// not delay other conversations.
 func TestWorker_RefusalsDelayNoOtherConversation(t *testing.T) {
 	t.Parallel()
 	var code atomic.Int32
@@ -232,8 +233,7 @@ func TestWorker_RefusalsDelayNoOtherConversation(t *testing.T) {
 	}
 }
 
-// A changed URL or secret is used from the next attempt on, even if the old endpoint was down
-// and got no attempts.
+// The next attempt uses a changed URL or secret, even if the old endpoint's circuit breaker was open.
 func TestWorker_AppliesChangeImmediately(t *testing.T) {
 	t.Parallel()
 	dead, _ := endpointOf(t, status(500))
@@ -293,7 +293,7 @@ func TestWorker_FullQueueRefuses(t *testing.T) {
 
 func TestStop_ReportsEveryOutcome(t *testing.T) {
 	before := goleak.IgnoreCurrent()
-	t.Cleanup(func() { goleak.VerifyNone(t, before) }) // After the endpoint was closed.
+	t.Cleanup(func() { goleak.VerifyNone(t, before) }) // This runs after the endpoint is closed.
 	g, url := newBlockingEndpoint(t)
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(url)})
 	fx.says(1, "hello")
@@ -363,7 +363,7 @@ func TestStop_ClosesConnections(t *testing.T) {
 	t.Cleanup(s.Close)
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	fx.says(1, "hello")
-	for range 2 { // Both on one connection.
+	for range 2 { // Both deliveries use one connection.
 		if err := fx.perform(1, 1); err != nil {
 			t.Error(err)
 		}

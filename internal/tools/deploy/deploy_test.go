@@ -178,14 +178,16 @@ func TestChart_GatewaysReadOnlyTheirOwnSecret(t *testing.T) {
 
 func TestSystemdUnit_Verifies(t *testing.T) {
 	unit := filepath.Join(t.TempDir(), "kith.service")
-	text := strings.NewReplacer("ExecStart=kith", "ExecStart=true", "/bin/kill", "/bin/true").Replace(read(t, "kith.service")) // They must be installed.
+	// systemd-analyze requires the unit's commands to exist.
+	text := strings.NewReplacer("ExecStart=kith", "ExecStart=true", "/bin/kill", "/bin/true").Replace(read(t, "kith.service"))
 	if err := os.WriteFile(unit, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := exec.LookPath("systemd-analyze"); err != nil {
 		t.Skip("missing program: systemd-analyze")
 	}
-	// Most faults are only warnings, and those of the machine's own units are printed, too.
+	// systemd-analyze reports most problems only as warnings, and also warns about other units, so search its output
+	// for this unit's name.
 	if out, err := exec.Command("systemd-analyze", "verify", unit).CombinedOutput(); err != nil || strings.Contains(string(out), "kith.service") {
 		t.Errorf("systemd-analyze: %v\n%s", err, out)
 	}
