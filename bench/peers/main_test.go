@@ -72,6 +72,11 @@ func TestCompare_KithDelegatesToSiblingProgram(t *testing.T) {
 			t.Errorf("kith load compare = %q, %v, want %q and exit code %d", out, err, text, code)
 		}
 	}
+	t.Setenv("PATH", "") // Hide any installed kith-load.
+	expect(exit.Machine, "make build")
+	if err := os.WriteFile(kith+"-load", read(t, "../../bin/kith-load"), 0o700); err != nil {
+		t.Fatal(err)
+	}
 	expect(exit.Machine, "make compare")
 	if err := os.WriteFile(kith+"-compare", []byte("#!/bin/sh\necho \"$@\"; exit 8"), 0o700); err != nil {
 		t.Fatal(err)

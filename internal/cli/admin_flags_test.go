@@ -41,14 +41,12 @@ func TestAdminFlags_RefusesServerWithOtherDataDir(t *testing.T) {
 	addr := s.adminFlags().Addr
 	file := servertest.ConfigFile(t, fmt.Sprintf("data_dir = %q\nlisten.internal = %q", s.Dir, addr))
 	_, callErr := (&ClientFlags{File: file, DataDir: other.Dir, As: "ann"}).token()
-	_, loadErr := (&loadFlags{File: file, DataDir: other.Dir}).running()
 	for name, err := range map[string]error{
 		"erase":   (&EraseCmd{AdminFlags: AdminFlags{File: file, Set: []string{"data_dir=other"}}, User: "ann", Yes: true}).Execute(nil, io.Discard),
 		"backup":  (&BackupCmd{AdminFlags: AdminFlags{Addr: addr, DataDir: other.Dir}}).Execute(io.Discard),
 		"console": (&ConsoleCmd{AdminFlags: AdminFlags{File: file, Addr: other.adminFlags().Addr}}).Execute(io.Discard),
 		"tail":    (&TailCmd{ClientFlags: ClientFlags{File: file, DataDir: other.Dir}}).watch(t.Context(), io.Discard, io.Discard),
 		"call":    callErr,
-		"load":    loadErr,
 	} {
 		if !errors.Is(err, errWrongServer) || ExitCode(err) != exitRefused {
 			t.Errorf("%s: %v, want a refusal", name, err)

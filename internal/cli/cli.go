@@ -27,7 +27,7 @@ type commandLine struct {
 	Key     KeyCmd     `cmd:"" help:"Manage server keys (API keys for your backend)."`
 	Bot     BotCmd     `cmd:"" help:"Create, list and delete bots, and issue their tokens."`
 	Feed    FeedCmd    `cmd:"" help:"Replay an IRC log into a group and verify the resulting history."`
-	Load    LoadCmd    `cmd:"" help:"Run load tests and verify message delivery."`
+	Load    LoadCmd    `cmd:"" passthrough:"" help:"Run load tests and verify message delivery."`
 
 	Tenant      TenantCmd      `cmd:"" help:"Create, change, suspend and delete tenants without a restart."`
 	Console     ConsoleCmd     `cmd:"" help:"Print a sign-in link for the web console."`
@@ -66,11 +66,14 @@ const (
 
 	exitRefused = 4 // the server rejected the request
 	exitRemoved = 5 // the node was removed from its cluster and should not be restarted
+
+	exitNoProgram = 6 // kith-load is missing or cannot be run
 )
 
 // Main runs the command line with the built-in features plus more. On error, it exits the process with a
 // nonzero status.
 func Main(more ...entity.Feature) {
+	completeLoad()
 	server.Features = slices.Concat(feature.All, more)
 	Run(new(commandLine), os.Args[1:], ExitCode)
 }

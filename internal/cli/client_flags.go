@@ -12,7 +12,6 @@ import (
 	"kith/gateway/client"
 	"kith/gateway/wire"
 	"kith/internal/config"
-	"kith/loadtest/exit"
 )
 
 // ClientFlags select the server to connect to and the user to act as.
@@ -159,5 +158,5 @@ func ExitCode(err error) int {
 	if errors.As(err, &coded) {
 		return coded.code
 	}
-	return max(exitError, int(exit.Of(err)))
+	return exitError
 }

@@ -57,7 +57,7 @@ func build(dir string) (string, error) {
 		return filepath.Abs(path)
 	}
 	path := filepath.Join(dir, "kith")
-	cmd := exec.Command("go", "build", "-o", path, "./cmd/kith")
+	cmd := exec.Command("go", "build", "-o", dir, "./cmd/kith", "./cmd/kith-load")
 	cmd.Dir = repository
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the server: %w\n%s", err, out)

@@ -14,7 +14,7 @@ func TestMacOS_ServerTypeChecks(t *testing.T) {
 	roots, err := packages.Load(&packages.Config{
 		Dir: "../../..", Mode: packages.LoadTypes | packages.NeedDeps | packages.NeedSyntax,
 		Env: append(os.Environ(), "GOOS=darwin", "GOARCH=arm64", "CGO_ENABLED=0"),
-	}, "./cmd/kith")
+	}, "./cmd/...")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package cli
+package command
 
 import (
 	"fmt"
@@ -55,7 +55,7 @@ func (c scenarioArgs) run(instead runner) error {
 	flags := reportingOf(parsed.Selected())
 	flags.instead = instead
 	flags.flags = append(flags.flags, result.Setting{Name: "scenario", Value: s.Name})
-	if err = parsed.Run(); ExitCode(err) == exitUsage {
+	if err = parsed.Run(); exitCode(err) == exit.Usage {
 		return fmt.Errorf("scenario %s: %w", s.Name, err)
 	}
 	return err

@@ -1,4 +1,4 @@
-package cli
+package command
 
 import (
 	"encoding/json"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/internal/cli"
 	"kith/internal/server/servertest"
 	"kith/loadtest"
 )
@@ -100,7 +101,7 @@ func startCluster(t *testing.T) (a, b, c *testServer) {
 	b, c = join("b"), join("c")
 	for _, s := range []*testServer{a, b, c} {
 		servertest.Eventually(t, "the cluster is healthy", func() bool {
-			return (&ClusterStatusCmd{ClusterFlags{AdminFlags: s.adminFlags()}}).Execute(io.Discard) == nil
+			return (&cli.ClusterStatusCmd{ClusterFlags: cli.ClusterFlags{AdminFlags: s.adminFlags()}}).Execute(io.Discard) == nil
 		})
 	}
 	return a, b, c

@@ -1,4 +1,4 @@
-package cli
+package command
 
 import (
 	"context"
@@ -85,7 +85,7 @@ func TestLoadRun_RejectsInvalidScenario(t *testing.T) {
 		{"load = 'storm'\nusers = 100000000", exit.Machine, "descriptors"},
 	} {
 		err := scenarioArgs{scenarioFile(t, c.text), []string{"--spawn"}}.run(nil)
-		if err == nil || ExitCode(err) != int(c.code) || !strings.Contains(err.Error(), c.says) {
+		if err == nil || exitCode(err) != c.code || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%q: %v, want the code %d and %q", c.text, err, c.code, c.says)
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package command
 
 import (
 	"fmt"
@@ -21,7 +21,7 @@ func runLoadCommand(t *testing.T, format string, args ...any) exit.Code {
 	must(t, err)
 	if err := parsed.Run(); err != nil {
 		t.Log(err)
-		return exit.Code(ExitCode(err))
+		return exitCode(err)
 	}
 	return exit.Held
 }

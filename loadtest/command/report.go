@@ -1,4 +1,4 @@
-package cli
+package command
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"kith/loadtest"
+	"kith/loadtest/exit"
 	"kith/loadtest/result"
 	"kith/loadtest/slo"
 )
@@ -59,7 +60,7 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 	switch {
 	case report != nil:
 		return errors.Join(err, report.WriteTable(out, useColor(out)), c.write(report))
-	case err == nil || ExitCode(err) == exitUsage:
+	case err == nil || exitCode(err) == exit.Usage:
 		return err
 	}
 	failure := plan.Failure(err, c.flags) // Overwrite old results so that scripts do not read stale data.

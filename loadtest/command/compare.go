@@ -1,4 +1,4 @@
-package cli
+package command
 
 import (
 	"fmt"
@@ -25,14 +25,14 @@ func (LoadCompareCmd) Help() string {
 
 // Run replaces this process with kith-compare, which then receives signals and sets the exit code.
 func (c *LoadCompareCmd) Run() error {
-	self, err := os.Executable()
+	kith, err := kithProgram()
 	if err != nil {
 		return fmt.Errorf("locate the kith executable: %w", err)
 	}
-	program, err := exec.LookPath(filepath.Join(filepath.Dir(self), "kith-compare"))
+	program, err := exec.LookPath(filepath.Join(filepath.Dir(kith), "kith-compare"))
 	if err != nil {
-		return exit.Errorf(exit.Machine, "kith-compare was not found in %s; run `make compare` in the repository to build and run it", filepath.Dir(self))
+		return exit.Errorf(exit.Machine, "kith-compare was not found in %s; run `make compare` in the repository to build and run it", filepath.Dir(kith))
 	}
-	err = syscall.Exec(program, append([]string{program, "--kith", self}, c.Flags...), os.Environ())
+	err = syscall.Exec(program, append([]string{program, "--kith", kith}, c.Flags...), os.Environ())
 	return exit.Errorf(exit.Machine, "run %s: %w", program, err)
 }

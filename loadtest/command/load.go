@@ -1,4 +1,4 @@
-package cli
+package command
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"kith/gateway/wire"
+	"kith/internal/cli"
 	"kith/internal/config"
 	"kith/internal/server"
 	"kith/loadtest"
@@ -498,7 +499,7 @@ func (c *LoadEchoCmd) Run() error {
 
 // echoLoad starts an echo server and runs the direct workload against it.
 func echoLoad(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, err error) {
-	program, err := os.Executable()
+	program, err := kithProgram()
 	if err != nil {
 		return nil, fmt.Errorf("locate the kith executable: %w", err)
 	}
@@ -548,7 +549,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		if err != nil {
 			return nil, err
 		}
-		program, err := os.Executable()
+		program, err := kithProgram()
 		if err != nil {
 			return nil, fmt.Errorf("locate the kith executable: %w", err)
 		}
@@ -661,7 +662,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 		}
 	}
 	if c.Addr == "" {
-		if err := (&AdminFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: internal}).RefuseWrongServer(); err != nil {
+		if err := (&cli.AdminFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: internal}).RefuseWrongServer(); err != nil {
 			return nil, err
 		}
 	}
@@ -684,7 +685,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	if internal != "" {
 		s.Internal = "http://" + internal
 	}
-	s.Token = (&TokenCmd{Tenant: c.Tenant, Device: "load", TTL: "1h"}).Issuer(cfg)
+	s.Token = (&cli.TokenCmd{Tenant: c.Tenant, Device: "load", TTL: "1h"}).Issuer(cfg)
 	return s, nil
 }
 

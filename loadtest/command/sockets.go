@@ -1,4 +1,4 @@
-package cli
+package command
 
 import (
 	"cmp"
@@ -31,10 +31,10 @@ func (f processFlags) processes(c *loadFlags) (all loadtest.Processes, _ error) 
 	}
 	program, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("locate the kith executable: %w", err)
+		return nil, fmt.Errorf("locate the kith-load executable: %w", err)
 	}
 	for range f.Processes {
-		all = append(all, []string{program, "load", "worker"})
+		all = append(all, []string{program, "worker"})
 	}
 	for _, command := range f.Workers {
 		if strings.TrimSpace(command) == "" {

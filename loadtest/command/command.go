@@ -1,0 +1,52 @@
+// Package command implements the command line of kith-load, the program that `kith load` runs.
+package command
+
+import (
+	"errors"
+	"os"
+
+	"github.com/alecthomas/kong"
+
+	"kith/internal/cli"
+	"kith/loadtest/exit"
+)
+
+// commandLine nests the commands under "load", so that help and shell completion show them as users type them.
+type commandLine struct {
+	Load LoadCmd `cmd:"" help:"Run load tests and verify message delivery."`
+
+	Version kong.VersionFlag `help:"Print the version."`
+}
+
+// kithPath is the value of --kith, or "" if kith-load was started directly.
+var kithPath string
+
+// Main runs `kith-load [--kith PATH] COMMAND [FLAGS]`, where PATH is the server that --spawn starts. On error, it
+// exits the process with a code from package exit.
+func Main() {
+	args := os.Args[1:]
+	if len(args) >= 2 && args[0] == "--kith" {
+		kithPath = args[1]
+		args = args[2:]
+	}
+	cli.Run(new(commandLine), append([]string{"load"}, args...), func(err error) int { return int(exitCode(err)) })
+}
+
+// kithProgram returns the path of the server's executable.
+func kithProgram() (string, error) {
+	if kithPath != "" {
+		return kithPath, nil
+	}
+	return cli.FindProgram("kith")
+}
+
+// usage returns an error that exits with exit.Usage.
+func usage(sentence string) error { return exit.With(exit.Usage, errors.New(sentence)) }
+
+// exitCode returns the exit code for err. A specific code from package cli takes precedence.
+func exitCode(err error) exit.Code {
+	if code := exit.Code(cli.ExitCode(err)); code != exit.Wrong {
+		return code
+	}
+	return exit.Of(err)
+}
