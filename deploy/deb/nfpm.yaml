@@ -8,12 +8,14 @@ license: Apache-2.0
 description: |
   self-hosted server for chat and community apps
   Kith is a single binary with a built-in database and a web client.
+  This package also includes its load generator.
 depends:
   - libc6 (>= ${GLIBC_VERSION})
   - adduser
   - ca-certificates
 contents:
   - {src: "${FILES}/kith", dst: /usr/bin/kith, expand: true}
+  - {src: "${FILES}/kith-load", dst: /usr/bin/kith-load, expand: true}
   - {src: "${FILES}/deploy/kith.service", dst: /lib/systemd/system/kith.service, expand: true}
   - {src: "${FILES}/deploy/nginx.conf", dst: /usr/share/kith/deploy/nginx.conf, expand: true}
   - {src: "${FILES}/LICENSE", dst: /usr/share/doc/kith/copyright, expand: true}
