@@ -13,6 +13,7 @@
 // This package has the message and connection loads, and the types that all loads share: Plan,
 // Server and Report. Its subpackages are:
 //
+//	command                    the command line of kith-load, which `kith load` runs
 //	simclient, oracle          simulated clients, and the check of their messages
 //	coordinator                the protocol between leader and workers
 //	echo                       a minimal server, as a lower bound of the cost
