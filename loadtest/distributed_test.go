@@ -14,7 +14,7 @@ import (
 	"kith/loadtest/result"
 )
 
-// TestMain makes this program a load process if it is asked to.
+// TestMain runs a load worker if the only argument is "worker".
 func TestMain(m *testing.M) {
 	if !slices.Equal(os.Args[1:], []string{"worker"}) {
 		m.Run()

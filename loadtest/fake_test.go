@@ -24,7 +24,7 @@ type fakeServer struct {
 	tamper func(user string, n int, frame []byte) [][]byte
 	refuse bool // refuse all messages
 
-	mu    sync.Mutex // guards what is below, and the connections
+	mu    sync.Mutex // guards the fields below and the connections
 	conns map[string]*fakeConn
 	seqs  map[uint64]uint64
 }
@@ -94,7 +94,7 @@ func (c *fakeConn) message() (m []byte, n int, err error) {
 	return c.in[:head+int(size)], head + int(size), nil
 }
 
-// frame encodes a message of the server.
+// frame wraps a server message in a WebSocket frame, unless the connection is raw TCP.
 func (c *fakeConn) frame(message []byte) []byte {
 	if c.server.codec.Raw {
 		return message
@@ -171,21 +171,20 @@ func (c *fakeConn) send(cmd *protocol.Command) error {
 	return nil
 }
 
-// listen serves a fake on loopback until the test ends, and returns it as a server to
-// measure.
+// listen serves s on a loopback address until the test ends, and returns it as a load test target.
 func (s *fakeServer) listen(t *testing.T) *Server {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var serving sync.WaitGroup
-	serving.Go(func() { // Until the listener is closed.
+	serving.Go(func() { // Exits when the listener is closed.
 		for {
 			conn, err := ln.Accept()
 			if err != nil {
 				return
 			}
-			serving.Go(func() { serveFake(s, conn) }) // Until the client disconnects.
+			serving.Go(func() { serveFake(s, conn) }) // Exits when the client disconnects.
 		}
 	})
 	t.Cleanup(func() {

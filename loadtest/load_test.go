@@ -22,7 +22,7 @@ var codecs = map[string]simclient.Centrifuge{
 	"raw":      {Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}, Raw: true},
 }
 
-// A pipe connects a pair to a fake without sockets.
+// A pipe connects two simulated users to a fakeServer without sockets.
 type pipe struct {
 	t        *testing.T
 	pair     *simclient.Conversation
@@ -35,10 +35,10 @@ type pipe struct {
 // pipeConn is one user's connection in a pipe.
 type pipeConn struct {
 	client  *fakeConn
-	in, out []byte // to the person, to the server
+	in, out []byte // pending bytes for the user and for the server
 }
 
-// Write implements talk.Link.
+// Write queues b for the server.
 func (c *pipeConn) Write(b []byte) error {
 	c.out = append(c.out, b...)
 	return nil
@@ -102,8 +102,7 @@ func (w *pipe) flow() error {
 	return nil
 }
 
-// exchange connects both people and lets them exchange messages until all are complete or
-// nothing more happens.
+// exchange connects both users and sends messages until all are complete or no more progress is made.
 func (w *pipe) exchange() (oracle.Counts, error) {
 	if err := w.flow(); err != nil {
 		return oracle.Counts{}, err
@@ -190,7 +189,7 @@ func TestLoad_EndsOnRefusal(t *testing.T) {
 	}
 }
 
-// plan is a plan for a very short measurement.
+// plan returns a plan for a very short measurement.
 func plan(users int) Plan {
 	return Plan{Kind: "direct", Users: users, InFlight: 2, Size: 64, Duration: 50 * time.Millisecond, Codec: codecs["protobuf"], maxLate: time.Minute}
 }
@@ -236,7 +235,7 @@ func TestDirect_FailsOnDisconnect(t *testing.T) {
 		return [][]byte{frame}
 	}
 	p := plan(2)
-	p.Duration = time.Minute // A starved machine does not get so far in a short one.
+	p.Duration = time.Minute // An overloaded machine may not reach message 20 in a short run.
 	if _, err := Direct(t.Context(), s.listen(t), p); err == nil || !strings.Contains(err.Error(), "going away (code 3001)") {
 		t.Errorf("err = %v, want the server's reason", err)
 	}
@@ -288,7 +287,7 @@ func TestEcho_ForwardsMessages(t *testing.T) {
 	}
 	at := make(chan string, 1)
 	over := make(chan error, 1)
-	go func() { // Until end is closed.
+	go func() { // Exits when end is closed.
 		over <- echo.Serve(func(address string) error {
 			at <- address
 			return nil

@@ -40,7 +40,7 @@ func TestRecorder_CountsMessagesPerSecond(t *testing.T) {
 		if micros > 0 {
 			simclient.Record(l.rules.Times.Lately, micros*1000)
 		}
-		l.rules.Times.Take() // A mark of the load takes nothing from the series.
+		l.rules.Times.Take() // Taking the totals must not remove samples from the time series.
 		seen.at = time.Now().Add(-sampleEvery)
 		seen.sample(r, l)
 	}

@@ -25,7 +25,8 @@ func runWithStall(t *testing.T, p Plan, d time.Duration) (*Report, error) {
 	return Direct(t.Context(), s.listen(t), p)
 }
 
-// The closed loop has two messages in flight during the stall. The open one has all that are due.
+// In a closed loop, a stall delays only the two messages in flight. In an open loop, it delays every message that is
+// scheduled during the stall, so it shows in the p99 latency.
 func TestOpenLoop_RevealsStall(t *testing.T) {
 	const stall = 400 * time.Millisecond
 	p := plan(2)
@@ -39,7 +40,7 @@ func TestOpenLoop_RevealsStall(t *testing.T) {
 	if *open.E2EP99Ms < 300 || *open.AckP99Ms < 300 || open.Sent < 600 || open.Delivered != open.Sent {
 		t.Errorf("open loop: p99 = %v ms, %d of %d delivered; want most of %v, and all of 600", *open.E2EP99Ms, open.Delivered, open.Sent, stall)
 	}
-	for p.Rate = 0; ; p.Duration *= 2 { // Until the machine has sent enough messages around the stall.
+	for p.Rate = 0; ; p.Duration *= 2 { // Repeat until a run has enough messages.
 		closed, err := runWithStall(t, p, stall)
 		if err != nil {
 			t.Fatal(err)

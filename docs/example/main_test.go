@@ -19,7 +19,7 @@ import (
 	"kith/internal/server"
 )
 
-// asProgram makes this test binary the program that it tests. Its value is the version.
+// asProgram is the environment variable that makes the test binary act as the server. Its value is the version.
 const asProgram = "KITH_TEST_AS_PROGRAM"
 
 // The earlier version has no to-do lists yet.
@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// program runs the program in a folder.
+// program returns a command that runs the example server's binary in dir.
 func program(t *testing.T, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
 	cmd.Dir = dir
@@ -106,7 +106,7 @@ func serve(t *testing.T, dir, version string, set ...string) (s process) {
 
 // The options in todos.proto are all that the feature needs for webhooks.
 func TestCustomFeature_ReachesWebhook(t *testing.T) {
-	bodies := make(chan string, 100) // More than the test causes.
+	bodies := make(chan string, 100) // Large enough that the handler never blocks.
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // A truncated body fails the test below.
 		bodies <- string(body)
@@ -155,7 +155,7 @@ func TestCustomFeature_ReachesWebhook(t *testing.T) {
 	}
 }
 
-// An additional feature is available everywhere where Kith's own features are.
+// A custom feature is available through the same interfaces as the built-in features.
 func TestCustomFeature_IsServed(t *testing.T) {
 	dir := t.TempDir()
 	wantOutput(t, dir, []string{"Todos.Add", "Todos.Finish"}, "call", "Todos.")

@@ -16,7 +16,7 @@ type testCluster struct {
 	dirs   [3]string
 	nodes  [3]process
 	tokens map[string]string
-	here   string // the beginning of a request about their conversation
+	here   string // the JSON prefix of a request for their conversation
 	said   int
 }
 
@@ -68,7 +68,7 @@ func (c *testCluster) exchangeMessages() {
 	}
 }
 
-// replace does what the guide says for an upgrade.
+// replace restarts node i with another version, as in a rolling upgrade, and checks that the cluster still works.
 func (c *testCluster) replace(i int, version string) {
 	c.Helper()
 	c.nodes[i].stop()
@@ -106,7 +106,7 @@ func newTestCluster(t *testing.T) *testCluster {
 	return f
 }
 
-// The upgrade stops half-way, with either version in the lead, and one node goes back before it is finished.
+// A cluster with mixed versions works with a leader of either version, and a node can be rolled back mid-upgrade.
 func TestCluster_RollingUpgrade(t *testing.T) {
 	f := newTestCluster(t)
 	f.replace(1, current)
@@ -117,7 +117,7 @@ func TestCluster_RollingUpgrade(t *testing.T) {
 		t.Errorf("a method that the leader does not know: %v", err)
 	}
 	f.await(0, "lead", "n1")
-	f.want(1, "ann", "Todos.Add", f.here+`,"text":"sweep"}`, "seq") // The others store rows and events that they do not know.
+	f.want(1, "ann", "Todos.Add", f.here+`,"text":"sweep"}`, "seq") // The older nodes store unknown rows and events.
 	f.exchangeMessages()
 	f.replace(1, earlier)
 	for i := range f.nodes {

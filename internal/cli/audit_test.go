@@ -20,7 +20,7 @@ import (
 
 func (s *testServer) auditFlags() AuditFlags { return AuditFlags{AdminFlags: s.adminFlags()} }
 
-// outputOf runs a command and returns what it prints.
+// outputOf runs a command and returns its output.
 func outputOf(t *testing.T, c interface{ Execute(io.Writer) error }) string {
 	t.Helper()
 	var out bytes.Buffer

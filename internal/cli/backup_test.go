@@ -14,7 +14,7 @@ func TestBackup_ExplainsErrors(t *testing.T) {
 	taken := t.TempDir()
 	good := filepath.Join(s.Dir, "backups", "good")
 	var out bytes.Buffer
-	must(t, (&BackupCmd{AdminFlags: s.adminFlags(), Name: good}).Execute(&out)) // By its whole path.
+	must(t, (&BackupCmd{AdminFlags: s.adminFlags(), Name: good}).Execute(&out)) // The name can be an absolute path.
 	for dest, want := range map[string]string{
 		"good": "already exists", taken: "backups are only written to " + filepath.Dir(good), filepath.Join(taken, "new"): "backups are only written to",
 		"../new": "backups are only written to", "a/b": "backups are only written to", ".": "backups are only written to", "..": "backups are only written to",

@@ -18,7 +18,8 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// captureTerminal returns the few lines that print writes to standard output if that is a terminal.
+// captureTerminal runs print with a pseudoterminal as standard output, and returns the output, which must fit in the
+// terminal's buffer.
 func captureTerminal(t *testing.T, print func() error) string {
 	t.Helper()
 	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -34,7 +35,7 @@ func captureTerminal(t *testing.T, print func() error) string {
 	out, os.Stdout = os.Stdout, out
 	must(t, err)
 	must(t, out.Close())
-	text, _ := io.ReadAll(screen) // A terminal ends with an error.
+	text, _ := io.ReadAll(screen) // Reading a closed terminal returns an error instead of EOF.
 	return string(text)
 }
 
@@ -60,7 +61,7 @@ func TestBanner_SuggestedTokenCommandWorks(t *testing.T) {
 		c, err := client.Dial(t.Context(), client.Config{URL: s.WebSocketURL(), Token: token})
 		must(t, err)
 		c.Close()
-		if strings.Contains(banner, "kith examples --data-dir") != (clock == 1) { // Their tokens are for an hour.
+		if strings.Contains(banner, "kith examples --data-dir") != (clock == 1) { // Example tokens expire too soon on a fast clock.
 			t.Errorf("with --clock %d it says %s", clock, banner)
 		}
 	}

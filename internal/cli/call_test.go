@@ -92,7 +92,7 @@ func TestCall_ErrorsAndExitCodes(t *testing.T) {
 	}
 }
 
-// Whoever does not name a request cannot repeat it by mistake.
+// Without an explicit request_id, each call gets a new one, so identical calls are not deduplicated.
 func TestCall_AddsRequestID(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())

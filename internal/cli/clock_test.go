@@ -12,8 +12,8 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// The machine's clock has gone on by a year since the last commit, and its count of the
-// time has not. Nobody is locked out, and an operator decides without a restart.
+// The system clock has jumped a year ahead since the last commit, but the monotonic clock has not. Users keep their
+// access, and an operator can accept the new time without a restart.
 func TestClock_AcceptWorksWithoutRestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -23,7 +23,7 @@ func TestClock_AcceptWorksWithoutRestart(t *testing.T) {
 	revision, last, err := entity.ReadRevision(view)
 	must(t, err)
 	must(t, view.Close())
-	// Of this boot: it was counted.
+	// Backdate the last commit within the same boot, so that the server detects a clock jump.
 	last.At = last.At.AddDate(-1, 0, 0)
 	last.Synced = true
 	must(t, db.Commit([]entity.Write{entity.RevisionRow(revision, last)}))

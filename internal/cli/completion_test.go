@@ -15,7 +15,7 @@ func TestCompletion_OffersCommandsFlagsAndMethods(t *testing.T) {
 	parser := kong.Must(&c, kong.Vars{"version": "x"}, kong.Writers(&out, &out), kong.Exit(func(int) {}))
 	for _, k := range []struct {
 		line string
-		want []string // all of them, or some if it ends in "…"
+		want []string // all completions, or a subset if the last element is "…"
 	}{
 		{"ca", []string{"call"}},
 		{"call M", []string{"Messages.History", "Messages.Send", "…"}},

@@ -28,12 +28,12 @@ func TestConfigShow_IncludesEnvironmentAndFlags(t *testing.T) {
 	}
 }
 
-// Each of two customers could sign tokens of the other's users.
+// With a shared secret, each tenant could sign tokens for the other tenant's users.
 func TestConfigCheck_RejectsSharedTenantSecret(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	text := "data_dir = \"" + dir + "\"\n"
-	for tenant, end := range map[string]string{"acme": "", "bolt": "\n"} { // An editor adds one.
+	for tenant, end := range map[string]string{"acme": "", "bolt": "\n"} { // A trailing newline is ignored.
 		secret := filepath.Join(dir, tenant)
 		must(t, os.WriteFile(secret, []byte(strings.Repeat("k", 32)+end), 0o600))
 		text += fmt.Sprintf("[tenants.%s]\nprofile = \"dev\"\n[tenants.%[1]s.keys]\nhs256 = %q\n", tenant, secret)
@@ -83,7 +83,7 @@ edit_window = "soon"
 			t.Errorf("%q is not in\n%s", want, out.String())
 		}
 	}
-	// What can only be seen when all is read has its line, too.
+	// Errors that are found after parsing also have line numbers.
 	must(t, os.WriteFile(path, []byte("[log]\nformat = \"xml\"\n[listen]\nws = \"here\"\n"), 0o600))
 	out.Reset()
 	if err := (&ConfigCheckCmd{Path: path, JSON: true}).Execute(&out, nil); err == nil {

@@ -18,7 +18,7 @@ func TestDeadLetters_ListAndReplay(t *testing.T) {
 	from := entity.Conversation(1, 7)
 	to := entity.User(1, "ann")
 	key := entity.Key(binary.BigEndian.AppendUint16(nil, from.Shard())).U32(0)
-	key = append(key, 0, 7) // Kind 0, table of the dead letters.
+	key = append(key, 0, 7) // Kind 0, and the dead letter table.
 	for _, ref := range []entity.Ref{from, to} {
 		key = append(key.U32(uint32(ref.Tenant)), byte(ref.Kind)).U64(ref.ID)
 	}

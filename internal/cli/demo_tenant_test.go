@@ -14,12 +14,11 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// An address that is printed signs a browser in, which then connects to where the page came
-// from.
+// A printed link signs the browser in. The web client then connects to the page's origin.
 func TestSignInLink_SignsIn(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	screen, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0) // Like a terminal it is a character device.
+	screen, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0) // A character device counts as a terminal.
 	must(t, err)
 	lines := strings.Fields(signInLinks(s.Node, screen, "ann", "bob"))
 	must(t, screen.Close())

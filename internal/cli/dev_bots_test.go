@@ -12,7 +12,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// checkDemoBots runs the town, and checks that its bots are in Ann's chat list and answer her.
+// checkDemoBots runs the demo, and checks that its bots are in Ann's chat list and answer her.
 func checkDemoBots(t *testing.T, ctx context.Context, s *testServer, town *demo.Town) {
 	t.Helper()
 	var running sync.WaitGroup

@@ -16,7 +16,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// dial connects somebody, whose events go to a function.
+// dial connects as user, and calls event for each received event.
 func (s *testServer) dial(t *testing.T, ctx context.Context, user string, event func(channel string, e *pb.Event)) *client.Client {
 	t.Helper()
 	token, err := s.UserToken(user)
@@ -33,14 +33,14 @@ func TestDemo_IsPopulatedOnce(t *testing.T) {
 	}
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	ctx, cancel := context.WithTimeout(context.Background(), 4*servertest.Timeout) // It waits for a whole town, twice.
+	ctx, cancel := context.WithTimeout(context.Background(), 4*servertest.Timeout) // The demo is set up twice.
 	defer cancel()
-	heads := map[uint64]uint64{} // of the logs that ann can read, after the first time
+	heads := map[uint64]uint64{} // the last seq of each of ann's conversations after the first run
 	for again := range 2 {
 		script, err := demo.BuiltIn()
 		must(t, err)
 		if again == 1 {
-			script.Chats[0].About += " And tea." // What is known by its name alone is found, too.
+			script.Chats[0].About += " And tea." // The chat must be found again even if its description changes.
 		}
 		c := townOf(s.Node, 1)
 		c.Script = script
@@ -129,7 +129,7 @@ func awaitDemoCases(t *testing.T, ctx context.Context, reviewer *client.Client) 
 	}
 }
 
-// replyOnlyScript is a town in which people only answer.
+// replyOnlyScript is a demo script whose simulated users only reply to messages.
 var replyOnlyScript = fstest.MapFS{
 	"people.txt": {Data: []byte(`
 ann  Ann
@@ -164,7 +164,7 @@ func TestDemo_UsersAnswerVisitors(t *testing.T) {
 			said <- body.Content.GetText().GetText()
 		}
 	})
-	// At this pace the town goes to sleep, and drops pending replies, if it sees no visitor for 180 ms.
+	// At this speed the demo pauses, and drops pending replies, if it sees no visitor for 180 ms.
 	var list struct {
 		Dialogs []struct {
 			ID json.Number `json:"conversation_id"`
@@ -185,7 +185,7 @@ func TestDemo_UsersAnswerVisitors(t *testing.T) {
 	defer over.Wait()
 	defer stop()
 
-	direct := &pb.OpenDirectResponse{} // The town does not know of it before.
+	direct := &pb.OpenDirectResponse{} // This chat is not in the demo's script.
 	must(t, ann.Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: "lev"}, direct))
 	text := func(text string) *pb.Content { return pb.TextContent(text) }
 	sound := &pb.Media{Ref: s.Upload(t, "ann", "voice.wav", "RIFF....WAVEfmt ")}

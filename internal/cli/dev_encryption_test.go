@@ -22,7 +22,7 @@ func TestDemo_UsersAnswerInEncryptedChats(t *testing.T) {
 		c := townOf(s.Node, 100)
 		c.Script = script
 		c.OnError = func(err error) { t.Log(err) }
-		c.Newcomers = func() []string { return []string{"ann"} } // Keeps the town awake.
+		c.Newcomers = func() []string { return []string{"ann"} } // Keeps the demo from pausing.
 		town, err := demo.Open(t.Context(), c)
 		must(t, err)
 		live, stop := context.WithCancel(t.Context())

@@ -14,7 +14,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// Some tests need Kith as a process. The program of the tests can be it, and so can the nodes that kith dev starts.
+// With RUN_AS_KITH set, the test binary acts as kith. Tests use this to run servers as separate processes.
 func init() {
 	if os.Getenv("RUN_AS_KITH") != "" {
 		Main()

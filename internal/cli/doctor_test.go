@@ -12,7 +12,8 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// wantFindings runs one check, and expects each text in its output. It must fail if a text starts with "failed".
+// wantFindings runs one check, and expects each text in its output. The command must fail if and only if the first text
+// starts with "failed".
 func wantFindings(t *testing.T, s *testServer, check string, texts ...string) {
 	t.Helper()
 	var out strings.Builder

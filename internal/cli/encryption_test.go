@@ -24,7 +24,7 @@ func (s *testServer) encryptionFlags() EncryptionFlags {
 	return EncryptionFlags{AdminFlags: s.adminFlags()}
 }
 
-// scriptHolder returns the configuration of a command holder that first runs a shell command.
+// scriptHolder returns the configuration of a key holder that runs the shell command first on every call.
 func scriptHolder(name, first string) string {
 	return fmt.Sprintf("[encryption.holders.%s]\ncommand = ['sh', '-c', '%s; if [ $0 = wrap ]; then base64; else base64 -d; fi']\n", name, first)
 }
@@ -160,7 +160,7 @@ func TestEncryptionRotate_KeepsOldKeyAfterFailure(t *testing.T) {
 	s := startServer(t, t.TempDir(), "search=false")
 	rotate := &EncryptionRotateCmd{s.encryptionFlags()}
 	secret := filepath.Join(s.Dir, datadir.Keys, "demo.key")
-	must(t, os.Chmod(secret, 0o666)) // The server refuses to read it.
+	must(t, os.Chmod(secret, 0o666)) // The server rejects a world-writable key file.
 	servertest.WantError(t, "rotate", rotate.Execute(io.Discard), "demo.key")
 	wantText(t, fmt.Sprint(s.Notices()), "rotation has not finished")
 	during := s.DB.Keys().IDs()
@@ -214,7 +214,7 @@ func TestEncryptionRotate_ResumesAfterKill(t *testing.T) {
 	want := s.History(t, chat)
 	s.Close(t)
 	secret := filepath.Join(s.Dir, datadir.Keys, "demo.key")
-	for _, halfway := range []bool{false, true} { // Kill it at the start, and after one of the two stores.
+	for _, halfway := range []bool{false, true} { // Kill the server at the start, or after one of the two stores.
 		p := startKillable(t, s.Dir, servertest.ConfigFile(t, ""))
 		must(t, os.Chmod(secret, 0o666)) // The rotation cannot finish before the kill.
 		_, err := p.request("/rotate", struct{}{})
@@ -257,7 +257,8 @@ func TestEncryptionRewrap_SurvivesKill(t *testing.T) {
 		t.Skip("slow")
 	}
 	t.Parallel()
-	// The holder kills the server. Its second call tests the new share, and its third follows the keyring's replacement.
+	// The key holder kills the server during one of its calls. Call 2 verifies the new key share, and call 3 comes
+	// after the keyring is replaced.
 	for call, holdersAfter := range map[int]string{2: "", 3: scriptHolder("new", ":")} {
 		s := startServer(t, t.TempDir())
 		chat := s.OpenDirect(t)

@@ -15,7 +15,7 @@ func TestErase_AsksForConfirmation(t *testing.T) {
 		{"", "ann", "user ID does not match"},
 		{"nobody\n", "nobody", "the account was not found"},
 		{"ann\n", "ann", ""},
-		{"ann\n", "ann", ""}, // Twice.
+		{"ann\n", "ann", ""}, // Erasing a user again succeeds.
 	} {
 		err := (&EraseCmd{AdminFlags: s.adminFlags(), User: c.user}).Execute(strings.NewReader(c.typed), io.Discard)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {

@@ -18,7 +18,7 @@ import (
 	"kith/storage"
 )
 
-// downgradeFormat marks a store as one of the previous format. Like a backup, it has no lock file.
+// downgradeFormat sets a store's format to the previous version, and removes the lock file, which backups also lack.
 func downgradeFormat(t *testing.T, store string) {
 	t.Helper()
 	path := filepath.Join(store, "KITH")

@@ -48,8 +48,8 @@ func TestGeoAreas_ServerUsesCustomMap(t *testing.T) {
 	}
 }
 
-// The census counts on a grid of 1 km, which is turned as those of real projections are. Where in a square its people
-// live, only the test knows.
+// The input is a census on a 1 km grid, rotated like a real map projection. The command gets only each square's total,
+// while the test checks the areas against the exact locations of the residents.
 func TestGeoAreas_GridMapKeepsMinimumPopulation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -83,7 +83,7 @@ func TestGeoAreas_GridMapKeepsMinimumPopulation(t *testing.T) {
 		for cell, n := range truth {
 			people[m.PublicArea(cell)] += n
 		}
-		for i := range 150 * 150 { // Also where nobody lives.
+		for i := range 150 * 150 { // Include uninhabited areas.
 			people[m.PublicArea(geo.At(at(float64(i/150)/5, float64(i%150)/5), geo.Finest))] += 0
 		}
 		for a, n := range people {
@@ -98,7 +98,7 @@ func TestGeoAreas_GridMapKeepsMinimumPopulation(t *testing.T) {
 			t.Errorf("if people live %s, %d of %d areas below a district have too few; want none of at least 10", name, broken, small)
 		}
 
-		// This map takes the people of each square to live at its centre.
+		// With Towns set, the map assumes that all residents of a square live at its center.
 		c.Towns = true
 		must(t, c.Execute(io.Discard))
 		c.Towns, c.Check = false, true

@@ -21,7 +21,7 @@ func startServer(t testing.TB, dir string, set ...string) *testServer {
 	return s
 }
 
-// tryStartServer is startServer for a start that may be refused.
+// tryStartServer is like startServer, but returns startup errors.
 func tryStartServer(t testing.TB, dir string, set ...string) (*testServer, error) {
 	t.Helper()
 	s, err := servertest.Start(t, servertest.Config(t, dir, set...))
@@ -30,7 +30,7 @@ func tryStartServer(t testing.TB, dir string, set ...string) (*testServer, error
 
 func (s *testServer) adminFlags() AdminFlags { return AdminFlags{Addr: s.InternalPort.Addr().String()} }
 
-// userFlags are the flags of a user who talks to the node by an address.
+// userFlags returns the flags to connect to address as user.
 func (s *testServer) userFlags(user, address string) ClientFlags {
 	return ClientFlags{DataDir: s.Dir, Addr: address, As: user, Device: "cli"}
 }

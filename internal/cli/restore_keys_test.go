@@ -123,7 +123,7 @@ func TestRestore_NeedsOnlyTheSavedKey(t *testing.T) {
 		t.Errorf("kith rows printed %q", out)
 	}
 
-	// The new machine has a key of its own, off the data disk.
+	// The new machine has its own key, stored outside the data directory.
 	own := filepath.Join(t.TempDir(), "own.key")
 	c := RestoreCmd{Src: f.backup, UnlockFlags: withKeys(saved), StoreFlags: StoreFlags{Set: []string{"encryption.holders.main.file=" + own}}}
 	wantRestoreRefused(t, c, "could not start with its key holders")
@@ -203,7 +203,7 @@ func TestRestore_KeepsKeysOfDestination(t *testing.T) {
 	f := newBackupFixture(t)
 	other := startServer(t, t.TempDir())
 	other.Close(t)
-	// Like a server after a rotation and a rewrap, the other one shares no key with the backup.
+	// The other server shares no key with the backup, as after a key rotation and a rewrap.
 	aside := filepath.Join(other.Dir, "..", "old-store")
 	signing := auth.OwnKeyPath(other.Dir, "demo")
 	must(t, os.Rename(filepath.Join(other.Dir, datadir.Store), aside))

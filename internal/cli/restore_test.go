@@ -37,7 +37,7 @@ func TestSalvage_FailsIfNothingIsSaved(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	s.Close(t)
-	startServer(t, s.Dir).Close(t) // Which writes the log into a table.
+	startServer(t, s.Dir).Close(t) // Reopening flushes the write-ahead log to an SSTable.
 	tables, err := filepath.Glob(filepath.Join(s.Dir, datadir.Store, "*.sst"))
 	must(t, err)
 	for _, table := range tables {
@@ -48,7 +48,7 @@ func TestSalvage_FailsIfNothingIsSaved(t *testing.T) {
 	}
 }
 
-// The latest table has rows of everybody, so without it nothing is certain.
+// The newest SSTable can hold rows of any entity, so if it is lost, any remaining row may be stale.
 func TestSalvage_CanUseOlderRows(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -63,10 +63,10 @@ func TestSalvage_CanUseOlderRows(t *testing.T) {
 		s := startServer(t, t.TempDir())
 		id := s.OpenDirect(t)
 		s.SendText(t, "ann", id, "old")
-		must(t, s.DB.Purge(t.Context())) // Which moves everything to the last level.
+		must(t, s.DB.Purge(t.Context())) // Compacts all data into the last level.
 		s.SendText(t, "ann", id, "lost")
 		s.Close(t)
-		db, err := s.Config.OpenStore(s.Log) // Which writes the log into a table.
+		db, err := s.Config.OpenStore(s.Log) // Reopening flushes the write-ahead log to an SSTable.
 		must(t, err)
 		lost, _, err := entity.ReadRevision(db)
 		must(t, errors.Join(err, db.Close()))

@@ -10,7 +10,7 @@ import (
 	"kith/actors/entity"
 )
 
-// runRows runs kith rows and returns what it printed and noted.
+// runRows runs kith rows and returns its standard output and standard error.
 func runRows(t *testing.T, c RowsCmd) (out, notes string) {
 	t.Helper()
 	var printed, noted bytes.Buffer
@@ -41,7 +41,7 @@ func TestRows_PrintsDecodedRows(t *testing.T) {
 		t.Errorf("it notes %q", notes)
 	}
 
-	// In pages they are the same.
+	// Pagination returns the same rows.
 	var paged strings.Builder
 	for after, more := "", true; more; {
 		page, notes := runRows(t, RowsCmd{Entity: here, Dir: dir, Most: 3, After: after})

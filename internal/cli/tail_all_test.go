@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// An operator sees who does what where. To read what they say, the operator has to give a reason,
-// which is stored first.
+// By default, an operator sees only the metadata of events. Reading message content requires a reason, which is first
+// written to the audit log.
 func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -27,7 +27,7 @@ func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 		c.Since = -1
 		c.Addr = s.adminFlags().Addr
 		out, notes, _ = startTail(t, c)
-		notes.next(t) // It has begun.
+		notes.next(t) // Wait until the stream has started.
 		return out, notes
 	}
 	plain, _ := watch(TailCmd{})

@@ -16,8 +16,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// startTail runs `kith tail` until the test ends, or stop is called, which returns how
-// it ended.
+// startTail runs `kith tail` until the test ends or stop is called. stop returns the command's error.
 func startTail(t *testing.T, c TailCmd) (out, notes *lineWriter, stop func() error) {
 	t.Helper()
 	out, notes = newLineWriter(), newLineWriter()
@@ -39,11 +38,11 @@ func startTail(t *testing.T, c TailCmd) (out, notes *lineWriter, stop func() err
 			return nil
 		}
 	}
-	t.Cleanup(func() { _ = stop() }) // The test has looked, if it wanted to.
+	t.Cleanup(func() { _ = stop() }) // Tests that need the error call stop themselves.
 	return out, notes, stop
 }
 
-// seqOf is the seq in a line of JSON.
+// seqOf returns the seq of a JSON-encoded event.
 func seqOf(t *testing.T, line string) uint64 {
 	t.Helper()
 	e, err := parseEvent([]byte(line))
@@ -74,8 +73,7 @@ func TestTail_StartsAtSince(t *testing.T) {
 	}
 }
 
-// However often the network breaks, and the server restarts, every event comes
-// once, in order.
+// Every event arrives exactly once and in order, despite dropped connections and server restarts.
 func TestTail_DeliversOnceAcrossReconnects(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -93,7 +91,7 @@ func TestTail_DeliversOnceAcrossReconnects(t *testing.T) {
 		for n := range each {
 			s.SendText(t, "ann", conversation, fmt.Sprint("message ", n))
 			if n == each/2 {
-				network.dropConnections() // Some are on their way, some are still to come.
+				network.dropConnections() // Some messages are in flight, and others are not sent yet.
 			}
 		}
 		for range each {
@@ -185,7 +183,7 @@ func TestTail_ErrorsAndExitCodes(t *testing.T) {
 	}
 }
 
-// Whoever is taken out hears so, and then it is over.
+// A removed member receives the removal event, and then the command ends.
 func TestTail_EndsWithMembership(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
@@ -199,7 +197,7 @@ func TestTail_EndsWithMembership(t *testing.T) {
 	over := make(chan error, 1)
 	c := TailCmd{ClientFlags: s.userFlags("bob", s.WebSocketAddr()), Log: "c:" + group.ID.String(), Since: 0}
 	go func() { over <- c.Execute(t.Context(), out, notes) }()
-	out.next(t) // It listens.
+	out.next(t) // Wait until the command has subscribed.
 	s.MustCall(t, "ann", "Groups.Remove", `{"conversation_id":`+group.ID.String()+`,"user_id":"bob"}`, &reply)
 	for line := ""; !strings.Contains(line, "ann member removed user_id=bob"); {
 		line = out.next(t)
@@ -214,7 +212,7 @@ func TestTail_EndsWithMembership(t *testing.T) {
 	}
 }
 
-// Lines that nobody reads any more end the command, as they do with head.
+// The command exits without an error when its output is closed, as in `kith tail | head`.
 func TestTail_EndsOnClosedPipe(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
@@ -261,7 +259,7 @@ func TestTail_FormatsEvents(t *testing.T) {
 
 // lineWriter passes a command's output to a channel, line by line.
 type lineWriter struct {
-	mu   sync.Mutex // guards what is below
+	mu   sync.Mutex // guards the fields below
 	rest []byte
 	all  chan string
 }
@@ -299,11 +297,11 @@ type flakyProxy struct {
 	net.Listener
 	to string
 
-	mu    sync.Mutex // guards what is below
+	mu    sync.Mutex // guards the fields below
 	conns []net.Conn
 }
 
-// newFlakyProxy passes on to an address until the test ends.
+// newFlakyProxy forwards connections to an address until the test ends.
 func newFlakyProxy(t *testing.T, to string) *flakyProxy {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -338,7 +336,7 @@ func (c *flakyProxy) forward(in net.Conn) {
 	c.mu.Unlock()
 	over := make(chan struct{}, 2)
 	for _, way := range [][2]net.Conn{{in, out}, {out, in}} {
-		go func() { // It ends with either connection, which are closed below.
+		go func() { // Exits when either connection is closed.
 			_, _ = io.Copy(way[0], way[1])
 			over <- struct{}{}
 		}()
@@ -349,7 +347,7 @@ func (c *flakyProxy) forward(in net.Conn) {
 	<-over
 }
 
-// dropConnections breaks every connection, in the middle of whatever it says.
+// dropConnections closes every connection, even in the middle of a frame.
 func (c *flakyProxy) dropConnections() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// runToken runs `kith token` with args, and returns what it prints.
+// runToken runs `kith token` with args, and returns its output.
 func runToken(t *testing.T, now time.Time, args ...string) (string, error) {
 	t.Helper()
 	var c struct {
@@ -33,7 +33,7 @@ func runToken(t *testing.T, now time.Time, args ...string) (string, error) {
 	return out.String(), err
 }
 
-// twoTenants is a configuration with a server's keys.
+// twoTenants writes a configuration with two tenants, and returns its path, a token verifier and a fixed time.
 func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 	t.Helper()
 	now = time.Unix(1_800_000_000, 0)
@@ -123,7 +123,7 @@ func TestToken_RejectsInvalidArguments(t *testing.T) {
 	}
 }
 
-// What a service prints is in a log, for whoever reads logs.
+// A service's output goes to a log, where tokens must not appear.
 func TestServe_PrintsTokensOnlyOnTerminal(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())

@@ -19,7 +19,8 @@ import (
 	"kith/storage"
 )
 
-// inconsistentDataDir is a data folder of a stopped server whose store has damage of two kinds.
+// inconsistentDataDir returns the data directory of a stopped server. Its store lacks one event, and has a row of an
+// unknown table.
 func inconsistentDataDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()

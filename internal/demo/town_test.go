@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// small is a script without errors.
+// small is a minimal valid script.
 var small = map[string]string{
 	"people.txt":     "ann  Ann\n    visitor: yes\nlev  Lev\n    speaks: en\n",
 	"topics.txt":     "photo 😍\nvoice 👍\nfile 👍\nfood 😋\n    pie\nquestion 🤔\nanything 👍\n",

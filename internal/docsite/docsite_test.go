@@ -25,7 +25,7 @@ func example(profiles ...string) Server {
 	return s
 }
 
-// says checks that a file has all the words, except those that begin with "!".
+// says checks that the page at path contains all the words. A word with the prefix "!" must be absent.
 func says(t *testing.T, s Server, path string, words ...string) {
 	t.Helper()
 	_, body := Files(s)(path)
@@ -51,7 +51,7 @@ func TestReference_EveryMethodAndEventHasComment(t *testing.T) {
 	}
 }
 
-// Clients retry an exhausted call and hold back later calls, which is right only for rate limits.
+// On an `exhausted` error, clients retry the call and delay later calls, so only rate limits may use that code.
 func TestReference_QuotaErrorsAreNotTransient(t *testing.T) {
 	for _, m := range newSite(example()).methods {
 		for _, refusal := range m.Refusals {
@@ -62,8 +62,8 @@ func TestReference_QuotaErrorsAreNotTransient(t *testing.T) {
 	}
 }
 
-// The scripts have the real outcomes of calls. If this still fails after `make generate`, then
-// internal/tools/generate/effects.go cannot follow the way in which a handler is written.
+// The API reference must list the errors and events that the feature scripts record. If this test still fails after
+// `make generate`, then internal/tools/generate/effects.go cannot analyze the handler's code.
 func TestReference_CoversScriptEffects(t *testing.T) {
 	methods := map[string]*method{}
 	checked := map[string]int{}
@@ -71,7 +71,7 @@ func TestReference_CoversScriptEffects(t *testing.T) {
 		methods[m.Name] = m
 	}
 	for _, file := range append(must(filepath.Glob("../../actors/feature/*/*/*.txt")), "../../docs/example/todos/todos.txt") {
-		held := false // The tells of an earlier call are shown below this one.
+		held := false // whether the output may include delayed tells of an earlier call
 		for paragraph := range strings.SplitSeq(string(must(os.ReadFile(file))), "\n\n") {
 			call, outcome, _ := strings.Cut(paragraph, "\n----\n")
 			for strings.HasPrefix(call, "#") {
@@ -99,11 +99,11 @@ func TestReference_CoversScriptEffects(t *testing.T) {
 
 var (
 	placeholder = regexp.MustCompile(`<\w+>|\\\{\w+\\\}`)
-	// common matches what the kernel refuses for any method, before its handler runs.
+	// common matches the errors that the kernel can return for any method, before its handler runs.
 	common = regexp.MustCompile(`request_id_reused|request_id (is required|must be at most)|must be a number from 1 to 2|invalid_user_id|is not a valid \w+ id$|Kith-User header`)
 )
 
-// lists reports whether the reference of a method has a line of a script's outcome.
+// lists reports whether m's reference page lists the error or event in one line of a script's output.
 func lists(m *method, line string) (kind string, listed bool) {
 	words := strings.Fields(line)
 	if refusal, ok := strings.CutPrefix(line, "refused "); ok && !common.MatchString(line) {

@@ -14,7 +14,7 @@ import (
 
 var repository = os.DirFS("../..")
 
-// written returns the files of the repository that have an extension.
+// written returns the repository's files with the given extension, excluding dependencies and data.
 func written(extension string) (names []string) {
 	check(fs.WalkDir(repository, ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && slices.Contains([]string{".git", "node_modules", "testdata", "data", "bin"}, d.Name()) && d.IsDir() {
@@ -39,7 +39,7 @@ var (
 )
 
 func TestLinks_ResolveInRepository(t *testing.T) {
-	made := []string{"docs/errors.md", "docs/events.md", "docs/types.md", "docs/limits.md", "docs/proto.md", "docs/index.md"} // by a server
+	made := []string{"docs/errors.md", "docs/events.md", "docs/types.md", "docs/limits.md", "docs/proto.md", "docs/index.md"} // generated pages
 	for _, from := range written(".md") {
 		for _, link := range markdownLink.FindAllStringSubmatch(string(must(fs.ReadFile(repository, from))), -1) {
 			to, place, _ := strings.Cut(link[1], "#")
@@ -100,7 +100,7 @@ func TestGuides_AreAllServed(t *testing.T) {
 	}
 }
 
-// Deeper folders are explained by the package above them.
+// Only packages two levels deep are checked. Deeper packages are documented by their parent.
 func TestArchitecture_MapListsEveryPackage(t *testing.T) {
 	_, text, _ := strings.Cut(string(must(fs.ReadFile(repository, "ARCHITECTURE.md"))), "\n## Map\n")
 	var mapped []string

@@ -77,14 +77,14 @@ func TestLoadNodes_WarnsOfPartialUsage(t *testing.T) {
 	if r.Parameters.Nodes != 3 || !strings.Contains(string(text), "only 1 of the cluster's 3 nodes") {
 		t.Errorf("the report has %d nodes, and warns %q", r.Parameters.Nodes, r.Warnings)
 	}
-	if r.Fsyncs != nil && *r.Fsyncs < r.Acked/20 { // Two messages at most are in one entry.
+	if r.Fsyncs != nil && *r.Fsyncs < r.Acked/20 { // A log entry holds at most two messages.
 		t.Errorf("%d fsyncs for %d messages", *r.Fsyncs, r.Acked)
 	}
 	direct.Addr = b.WebSocketAddr()
 	servertest.WantError(t, "the listener of another node", direct.Run(), "saw none of the connections")
 }
 
-// startCluster starts three nodes and waits until each of them has a vote.
+// startCluster starts three nodes and waits until all of them are voters.
 func startCluster(t *testing.T) (a, b, c *testServer) {
 	t.Helper()
 	start := func(name string, set ...string) *testServer {
@@ -97,7 +97,7 @@ func startCluster(t *testing.T) (a, b, c *testServer) {
 		must(t, err)
 		return start(name, "cluster.listen="+servertest.UniqueAddr(), "cluster.join="+invitation)
 	}
-	a = start("a", "listen.ws="+servertest.UniqueAddr()) // Clients keep dialling it after it has stopped.
+	a = start("a", "listen.ws="+servertest.UniqueAddr()) // Clients keep dialing this address after the node stops.
 	b, c = join("b"), join("c")
 	for _, s := range []*testServer{a, b, c} {
 		servertest.Eventually(t, "the cluster is healthy", func() bool {

@@ -12,7 +12,7 @@ import (
 	"kith/loadtest/exit"
 )
 
-// runShortLoad runs a built-in scenario with some flags, for a moment, and returns its figures.
+// runShortLoad briefly runs a built-in scenario, and returns a function that looks up a metric by name.
 func runShortLoad(t *testing.T, server *loadtest.Server, scenario string, run loadRun, flags ...string) (figure func(name string) float64) {
 	t.Helper()
 	plan, err := planOf(scenario, flags...)
@@ -20,7 +20,8 @@ func runShortLoad(t *testing.T, server *loadtest.Server, scenario string, run lo
 	plan.Warmup = 0
 	plan.Duration = min(plan.Duration, 300*time.Millisecond)
 	r, err := run(t.Context(), server, plan)
-	// On a machine that is too busy for the rate, the load is late, or nobody has their answers and may leave.
+	// On a busy machine, the load generator falls behind, or no user gets its replies in time to disconnect. Retry at a
+	// lower rate.
 	for plan.Rate > 1 && (exit.Of(err) == exit.Process || err == nil && !hasFigure(r, "returns")) {
 		plan.Rate = plan.Rate / 2
 		plan.Churn = (plan.Churn + 1) / 2
@@ -28,7 +29,7 @@ func runShortLoad(t *testing.T, server *loadtest.Server, scenario string, run lo
 		r, err = run(t.Context(), server, plan)
 	}
 	must(t, err)
-	if scenario != "connect" { // So few logins may take less than a tick of the server's CPU time.
+	if scenario != "connect" { // A few logins may use too little CPU time to measure.
 		wantObjectiveFigures(t, scenario, r)
 	}
 	return func(name string) float64 {
@@ -66,24 +67,25 @@ func TestLoadDay_OverloadReportsRecovery(t *testing.T) {
 	}
 }
 
-// rejectingProxy returns the address of a proxy that closes the connections with some numbers at once.
+// rejectingProxy starts a TCP proxy and returns its address. The proxy numbers connections starting at 1, and
+// immediately closes the ones in the range [from, through].
 func rejectingProxy(t *testing.T, to string, from, through int) string {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	var all sync.WaitGroup
 	pass := func(a, b net.Conn) {
-		_, _ = io.Copy(a, b) // Each end is a usual one.
+		_, _ = io.Copy(a, b) // Either side may disconnect.
 		_ = a.Close()
 		_ = b.Close()
 	}
-	all.Go(func() { // Until the listener is closed.
+	all.Go(func() { // Exits when the listener is closed.
 		for n := 1; ; n++ {
 			client, err := ln.Accept()
 			if err != nil {
 				return
 			}
 			if n >= from && n <= through {
-				_ = client.Close() // The client finds out.
+				_ = client.Close() // The client sees the failure and retries.
 			} else if server, err := net.Dial("tcp", to); err == nil {
 				all.Go(func() { pass(client, server) })
 				all.Go(func() { pass(server, client) })
@@ -100,7 +102,7 @@ func rejectingProxy(t *testing.T, to string, from, through int) string {
 func TestLoadStorm_RecoversAfterRefusedConnections(t *testing.T) {
 	t.Parallel()
 	server := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t)
-	const before = 3 * (8 + 2 + 2) // Those who are cut off, their writers and the bystanders connect three times.
+	const before = 3 * (8 + 2 + 2) // Before the storm, 8 users, 2 senders and 2 bystanders each connect three times.
 	server.Address = rejectingProxy(t, server.Address, before+1, before+3)
 	figure := runShortLoad(t, server, "storm", loadtest.Storm, "--users=8", "--bystanders=2", "--rate=60", "--away=200ms")
 	if figure("returns") != 8 || figure("retries") != 3 || figure("all_back") == 0 || figure("delivered") < 2*figure("sent") {

@@ -10,7 +10,7 @@ import (
 	"kith/loadtest/features"
 )
 
-// The load checks by itself that each receiver gets one push for each message.
+// The workload itself verifies that each recipient gets one push notification per message.
 func TestLoadPush_MeasuresDirectsAndGroups(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -34,7 +34,7 @@ func TestLoadResults_SaveShowAndDiff(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	a := filepath.Join(t.TempDir(), "a")
 	lacking := strings.Fields("rate p99 server_cores memory heap gc_rate gc_pause fsync_rate fsync_time calls_waiting tells_waiting connections")
-	for seconds := 2; len(lacking) > 0; seconds *= 2 { // A starved machine may skip seconds.
+	for seconds := 2; len(lacking) > 0; seconds *= 2 { // An overloaded machine may miss samples.
 		if seconds > 32 {
 			t.Fatalf("the result has no series %v", lacking)
 		}

@@ -16,7 +16,7 @@ import (
 	"kith/loadtest/scenarios"
 )
 
-// planOf returns what a scenario would run.
+// planOf returns a scenario's plan without running it.
 func planOf(scenario string, flags ...string) (plan loadtest.Plan, err error) {
 	err = scenarioArgs{scenario, flags}.run(func(_ context.Context, _ io.Writer, p loadtest.Plan, _ planRun) (*loadtest.Report, error) {
 		plan = p
@@ -31,7 +31,7 @@ func scenarioFile(t *testing.T, text string) string {
 	return file
 }
 
-// wantObjectiveFigures checks that a report has all that the objective of its built-in scenario names, in fitting units.
+// wantObjectiveFigures checks that r has every metric in the built-in scenario's SLO, with a matching unit.
 func wantObjectiveFigures(t *testing.T, scenario string, r *loadtest.Report) {
 	t.Helper()
 	plan, err := planOf(scenario)

@@ -13,14 +13,14 @@ import (
 	"kith/loadtest/exit"
 )
 
-// TestMain makes this program a worker if it is asked to. Its second argument is the error of its clock.
+// TestMain runs a worker if the arguments are "worker" and a clock offset.
 func TestMain(m *testing.M) {
 	if len(os.Args) != 3 || os.Args[1] != "worker" {
 		m.Run()
 		return
 	}
 	var off atomic.Int64
-	first, _ := time.ParseDuration(os.Args[2]) // The tests give valid ones.
+	first, _ := time.ParseDuration(os.Args[2]) // The tests pass valid durations.
 	off.Store(int64(first))
 	now := func() time.Time { return time.Now().Add(time.Duration(off.Load())) }
 	err := Serve(context.Background(), os.Stdin, os.Stdout, now, func(ctx context.Context, order string) (string, error) {

@@ -13,7 +13,7 @@ import (
 	"kith/loadtest/result"
 )
 
-// run returns a result that has a text wherever one can be.
+// run returns a result with text in its string fields.
 func run(t *testing.T, text string) *result.Result {
 	h := hdrhistogram.New(1, 60_000_000, 3)
 	if err := errors.Join(h.RecordValues(1000, 980), h.RecordValues(2000, 20)); err != nil {

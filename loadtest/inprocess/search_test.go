@@ -11,7 +11,8 @@ import (
 	"kith/loadtest"
 )
 
-// The load checks by itself that an old word is found, that a revoked one is not, and that the pages of a word have all its messages.
+// The workload itself verifies that search finds an old message, omits a revoked one, and returns all matches across
+// pages.
 func TestSearch_MeasuresIndexAndQueries(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -9,7 +9,8 @@ import (
 	"kith/loadtest"
 )
 
-// The load checks by itself that each reader gets at most a frame a second, and that a ban, leaving and a block end a thread's channel.
+// The workload itself verifies that each reader gets at most one frame per second, and that users are unsubscribed from
+// a thread when they leave, are banned or are blocked.
 func TestTribe_MeasuresPostsAndBusyThread(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -31,7 +31,8 @@ func TestVirtual_ComparesLargeServersWithSmall(t *testing.T) {
 			t.Errorf("%s = %v", name, f.Value)
 		}
 	}
-	// Three times the small server with 80 + 40 and the busy one with 80, then the many users, and the large store.
+	// The expected messages are three runs each of the small server (80 + 40) and the busy server (80), one run with
+	// many users, and one run with a large store.
 	if want := uint64(3*(120+80) + (60 + 10 + 2*120) + (100 + 120)); r.Sent != want || r.Delivered != want {
 		t.Errorf("%d were sent and %d delivered, want %d", r.Sent, r.Delivered, want)
 	}
@@ -73,7 +74,7 @@ func TestVirtual_DetectsLostMessages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = server.stop() }() // It is not what is tested.
+	defer func() { _ = server.stop() }() // Shutdown is not under test.
 	population := &virtual.Population{Hub: hub.Hub, Tenant: server.tenant, TextBytes: 64, InFlight: 1}
 	population.Serve(server.host)
 	round := virtual.Round{Slots: 1, Exchanges: 1, Messages: 2, Pair: func(int) int { return 0 }, Tick: func(int) {}}

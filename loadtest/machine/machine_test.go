@@ -45,10 +45,10 @@ func TestDescribe_ReportsContainerLimitsWithoutSecrets(t *testing.T) {
 	}
 }
 
-// The processes of tenSeconds.
+// Process IDs for tenSeconds.
 const self, server, child, kernel, stranger = 10, 11, 12, 13, 14
 
-// tenSeconds returns the use of two cores, in which some processes have had so many seconds.
+// tenSeconds returns the CPU usage of two cores over ten seconds. seconds maps process IDs to their CPU time.
 func tenSeconds(seconds map[int]uint, stolen float64) *CPUUsage {
 	snapshot := func(at time.Duration) *Snapshot {
 		return &Snapshot{self: self, times: Times{At: time.Time{}.Add(at), Cores: 2}, processes: map[int]procfs.ProcStat{

@@ -241,7 +241,7 @@ func TestChecker_CountsFaults(t *testing.T) {
 			w.Delivered(2, b.seq, a.text)
 			w.ack(a)
 			w.ack(b)
-		}, Counts{Reordered: 2}}, // Each gets a seq that differs from the one of the others.
+		}, Counts{Reordered: 2}}, // Each of the two messages arrives with inconsistent seqs.
 		{"a seq is left out for one member", func(w *testConversation) {
 			w.all(w.send(0))
 			m := w.send(0)
@@ -354,7 +354,7 @@ func TestHistoryCheck_MatchesSentMessages(t *testing.T) {
 		w.all(m)
 		log = append(log, m)
 	}
-	w.send(0) // It is unknown whether the server has this one.
+	w.send(0) // This message is unacknowledged, so the server may not have stored it.
 	text := func(m sentMessage) sentMessage {
 		m.text = append([]byte{}, m.text...)
 		return m
@@ -408,7 +408,7 @@ func BenchmarkDelivered(b *testing.B) {
 
 func TestChecker_WithoutSeqsChecksSenderOrder(t *testing.T) {
 	for name, c := range map[string]struct {
-		heard []int // by the third member: 0 and 1 are from one sender, 2 is from the other
+		heard []int // delivery order at the third member; messages 0 and 1 have the same sender
 		want  Counts
 	}{
 		"another order of the senders": {[]int{2, 0, 1}, Counts{}},

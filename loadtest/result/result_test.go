@@ -15,7 +15,7 @@ import (
 	"kith/loadtest/exit"
 )
 
-// times returns a histogram with each millisecond from one to another.
+// times returns a histogram with one sample for each millisecond in [from, to].
 func times(t *testing.T, from, to int64) Histogram {
 	h := hdrhistogram.New(1, 60_000_000, 3)
 	for ms := from; ms <= to; ms++ {

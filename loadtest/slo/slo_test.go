@@ -64,7 +64,7 @@ func TestHighest_FindsRate(t *testing.T) {
 			again := seen[rate]
 			seen[rate] = true
 			runs = runs + 1
-			return again && rate <= limit, nil // Each first run has a hiccup.
+			return again && rate <= limit, nil // The first run at each rate fails.
 		})
 		if err != nil || held > limit || held < limit-limit/precision || (missed <= limit) != (limit == most) || runs > 40 {
 			t.Errorf("up to %d: held %d and missed %d after %d runs, %v", limit, held, missed, runs, err)

@@ -22,7 +22,7 @@ func TestCrash(t *testing.T) {
 	}
 	tally := map[string]sim.CallCounts{}
 	missing := []string{"Todos.Add", "Todos.Finish", "Todos.List"}
-	const least, most = 4, 40 // Seeds. Each calls only some of the server's methods.
+	const least, most = 4, 40 // Number of seeds. Each seed calls only some of the server's methods.
 	for seed := uint64(1); seed <= least || len(missing) > 0 && seed <= most; seed++ {
 		if err := sim.Crash(sim.Run{Seed: seed, Steps: 4000, Tally: tally}, all...); err != nil {
 			t.Fatal(err)
