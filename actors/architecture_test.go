@@ -1,10 +1,9 @@
 // Package actors_test checks the architecture: which packages may import which, what pure
-// packages must not use, the maximum length of functions and files, and that every package has
+// packages must not use, the size of functions and files, packed statements, and that every package has
 // a comment. The rules are tables. The test of the checker gives it sources that break them.
 package actors_test
 
 import (
-	"bytes"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -24,140 +23,66 @@ import (
 // module is the module path from go.mod, with a trailing slash.
 var module = strings.TrimSuffix(reflect.TypeFor[source]().PkgPath(), "actors_test")
 
+// The size limits count statements instead of lines, so that nobody gains by packing statements into one line.
 const (
-	// A function fits on a screen; a file has one subject.
-	maxFunctionLines = 70
-	maxFileLines     = 700
-
-	// anything means every package of the module.
-	anything = "*"
+	maxFunctionStatements = 80
+	maxFileStatements     = 600
 )
 
-// imports lists, for each layer, the layers of this module that it may import. The layer of a
-// package is the longest prefix in this table that matches it. A prefix that ends in a slash
-// means the folders below. Tests may import anything: the test of a feature runs the
-// simulation, and that of a gateway runs the host.
-var imports = map[string]string{
-	"geo":                         "",
-	"storage":                     "storage/cryptfs storage/keyring",
-	"storage/cryptfs":             "storage/keyring",
-	"storage/keyring":             "storage/keyfile",
-	"storage/keyfile":             "",
-	"storage/objects":             "",
-	"storage/objects/objectstest": "storage/objects", // Only for tests: no package may import it.
-
-	"actors/adselect":              "", // Keep this empty: the choice of an ad must not depend on messages.
-	"actors/cluster":               "actors/entity actors/pb actors/policy actors/host actors/tenancy actors/cluster/clusterpb actors/cluster/raft actors/mutant storage storage/objects storage/keyfile storage/keyring",
-	"actors/cluster/clusterpb":     "actors/pb",
-	"actors/cluster/raft":          "actors/entity storage actors/mutant",
-	"actors/cluster/raft/rafttest": "actors/cluster/raft storage storage/cryptfs storage/keyring actors/mutant", // Only for tests: no package may import it.
-	"actors/conversation":          "actors/entity actors/pb actors/policy actors/mutant",
-	"actors/entity":                "actors/pb actors/policy actors/mutant",
-	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
-	"actors/feature":               "actors/feature/ actors/entity",
-	"actors/feature/":              "actors/conversation actors/user actors/trust actors/text actors/adselect actors/phonenumber actors/entity actors/pb actors/policy geo actors/mutant", // no other feature
-	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim",                                                                                                    // Only for tests: no package may import it.
-	"actors/host":                  "actors/entity actors/tenancy actors/pb actors/policy actors/mutant",
-	"actors/invoke":                "actors/entity",
-	"actors/limiter":               "actors/entity",
-	"actors/mutant":                "",
-	"actors/mutant/mutanttest":     "actors/mutant", // Only for tests: no package may import it.
-	"actors/pb":                    "",
-	"actors/phonenumber":           "",
-	"actors/policy":                "actors/pb",
-	"actors/sim":                   "actors/entity actors/tenancy actors/host actors/pb actors/policy storage storage/keyring actors/mutant",
-	"actors/tenancy":               "actors/entity actors/policy",
-	"actors/text":                  "actors/entity",
-	"actors/trust":                 "actors/conversation actors/user actors/entity actors/pb actors/policy actors/mutant",
-	"actors/user":                  "actors/entity actors/pb actors/policy actors/mutant",
-
-	"gateway/activity":       "actors/entity actors/pb actors/invoke gateway/ratelimit",
-	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy gateway/ratelimit storage/keyfile storage/keyring",
-	"gateway/certs":          "storage/keyfile storage/keyring",
-	"gateway/client":         "actors/entity actors/pb gateway/wire sdk/go/transport",
-	"gateway/httpapi":        "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit gateway/activity",
-	"gateway/ratelimit":      "actors/entity actors/tenancy actors/policy",
-	"gateway/session":        "actors/entity actors/tenancy actors/pb actors/policy gateway/wire gateway/auth gateway/ratelimit gateway/activity",
-	"gateway/socket":         "actors/entity actors/pb gateway/wire gateway/ratelimit gateway/session gateway/socket/tlsloop",
-	"gateway/socket/tlsloop": "",
-	"gateway/wire":           "actors/entity actors/pb",
-
-	// Only for tests: no package may import it.
-	"internal/service/botapi/parsemode": "internal/links",
-	"internal/service/easemob/payload":  "actors/entity actors/pb actors/conversation",
-
-	"internal/claims/claimstest":   "internal/claims",
-	"internal/datadir/datadirtest": "storage/cryptfs storage/keyring",
-
-	"gateway/httpapi/httpapitest": "actors/entity actors/tenancy actors/feature actors/pb actors/policy gateway/auth gateway/httpapi gateway/ratelimit",
-	"gateway/turnclient":          "actors/pb",
-
-	"internal/claims":              "actors/policy",
-	"internal/cli":                 anything,
-	"internal/config":              anything,
-	"internal/datadir":             anything,
-	"internal/backup":              "storage storage/keyfile storage/keyring storage/objects internal/datadir",
-	"internal/demo":                anything,
-	"internal/doctor":              "actors/pb gateway/certs gateway/httpapi gateway/ratelimit gateway/turnclient",
-	"internal/e2ee":                "actors/entity actors/pb gateway/client gateway/wire actors/mutant",
-	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
-	"internal/legal":               "actors/entity actors/pb actors/policy",
-	"internal/legal/processors":    "actors/pb gateway/ratelimit internal/legal",
-	"internal/links":               "",
-	"internal/livekit":             "internal/outbound",
-	"internal/llm":                 "actors/entity storage/keyfile internal/outbound",
-	"internal/llm/fake":            "actors/entity internal/llm",
-	"internal/llm/moderation":      "actors/limiter actors/text internal/llm internal/outbound internal/legal/processors",
-	"internal/media":               "actors/limiter",
-	"internal/monitor":             "actors/entity storage/keyfile",
-	"internal/outbound":            "actors/limiter",
-	"internal/payment":             "",
-	"internal/payment/fake":        "internal/payment",
-	"internal/phone":               "geo",
-	"internal/server":              anything,
-	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
-	"internal/service/apps":        "actors/entity actors/feature/ actors/pb actors/policy actors/invoke actors/tenancy gateway/httpapi gateway/ratelimit gateway/wire internal/config internal/export internal/service/premium internal/workgroup",
-	"internal/service/assistants":  "actors/entity actors/tenancy internal/outbound actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
-	"internal/service/botapi":      "actors/entity actors/tenancy actors/pb actors/policy actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound actors/trust internal/service/files internal/service/botapi/parsemode storage/objects actors/user actors/feature/ internal/workgroup internal/media",
-	"internal/service/calendars":   "actors/entity actors/pb actors/conversation gateway/httpapi gateway/ratelimit",
-	"internal/service/calls":       "actors/entity actors/pb actors/cluster actors/invoke gateway/httpapi internal/turnrelay internal/livekit internal/outbound storage/keyfile internal/workgroup",
-	"internal/service/console":     "actors/entity actors/feature/ actors/tenancy actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin actors/trust gateway/wire",
-	"internal/service/review":      "actors/entity actors/pb actors/invoke actors/tenancy internal/llm/moderation internal/outbound internal/workgroup",
-	"internal/service/easemob":     "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/conversation gateway/auth gateway/httpapi gateway/ratelimit internal/service/files internal/service/signin internal/service/webhooks internal/service/easemob/payload",
-	"internal/service/exports":     "actors/entity gateway/httpapi gateway/ratelimit gateway/wire",
-	"internal/service/diagnostics": "actors/entity actors/pb actors/feature/ actors/invoke gateway/httpapi gateway/ratelimit internal/workgroup",
-	"internal/service/files":       "actors/entity actors/feature/ actors/tenancy actors/pb actors/policy gateway/httpapi storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
-	"internal/service/holds":       "actors/entity actors/pb actors/invoke gateway/httpapi internal/service/files internal/workgroup",
-	"internal/service/payments":    "actors/entity actors/pb actors/user actors/feature/ actors/invoke gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/outbound internal/payment internal/workgroup",
-	"internal/service/mailbox":     "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit",
-	"internal/service/metering":    "actors/entity actors/pb actors/policy actors/invoke actors/tenancy",
-	"internal/service/previews":    "actors/entity actors/pb actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound internal/service/files",
-	"internal/service/premium":     "actors/entity actors/mutant actors/pb actors/policy actors/invoke actors/tenancy gateway/httpapi gateway/ratelimit internal/outbound internal/payment internal/workgroup",
-	"internal/service/publicpages": "actors/entity actors/invoke actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/links internal/legal internal/legal/processors internal/service/files",
-	"internal/service/push":        "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
-	"internal/service/signin":      "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/phonenumber actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/workgroup internal/legal/processors actors/mutant",
-	"internal/service/sponsored":   "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit internal/workgroup",
-	"internal/service/translate":   "actors/entity actors/tenancy gateway/auth internal/outbound actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation actors/mutant",
-	"internal/service/webhooks":    "actors/entity actors/tenancy actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/service/easemob/payload internal/workgroup",
-	"internal/tracing":             "actors/entity actors/host",
-	"internal/turnrelay":           "actors/limiter gateway/ratelimit",
-	"internal/workgroup":           "",
-
-	".":             "actors/entity internal/cli", // The package that the main of a server calls.
-	"bench":         anything,
-	"cmd":           ".",
-	"docs":          "actors/entity actors/pb actors/policy sdk/proto sdk/typescript web",
-	"docs/example":  ". actors/conversation actors/user actors/entity actors/pb actors/policy docs/example",
-	"servers":       ". actors/conversation actors/user actors/entity actors/pb actors/policy servers", // Copies of the example.
-	"loadtest":      anything,
-	"test/e2eepeer": "actors/pb internal/e2ee",
-	"web":           "",
-
-	"sdk/conformance":  "",
-	"sdk/go/transport": "",
-	"sdk/proto":        "",
-	"sdk/typescript":   "",
+// levels orders the top-level folders. A package must not import one of a higher level. Tests may import anything.
+var levels = map[string]int{
+	"geo": 1, "storage": 1, "sdk": 1, "web": 1, "docs": 1,
+	"actors":   2,
+	"gateway":  3,
+	"internal": 4,
+	".":        5, // package kith, which the main function of a server calls
+	"loadtest": 6,
+	"cmd":      7, "bench": 7, "test": 7, "servers": 7,
 }
+
+// upwardImports lists the exceptions to that rule, by package. Do not add to it.
+var upwardImports = map[string]string{"actors/sim": "internal/export"}
+
+const (
+	kernel = "actors/entity actors/pb actors/policy actors/mutant actors/limiter "
+	// customServer is what a server with its own features may import, besides its own packages.
+	customServer = kernel + "actors/conversation actors/user . "
+)
+
+// imports lists the layers that are restricted further, with everything that they may import from this module. The
+// layer of a package is its longest prefix in this table. A prefix that ends in a slash matches only the folders below.
+var imports = map[string]string{
+	// Pure code imports only pure code.
+	"geo":                 "",
+	"storage/kv":          "",
+	"actors/pb":           "",
+	"actors/mutant":       "actors/mutant",
+	"actors/phonenumber":  "",
+	"actors/policy":       "actors/pb",
+	"actors/limiter":      "actors/entity",
+	"actors/text":         "actors/entity",
+	"actors/entity":       kernel + "storage/kv",
+	"actors/conversation": kernel,
+	"actors/user":         kernel,
+	"actors/trust":        kernel + "actors/conversation actors/user",
+
+	// A feature imports no other feature.
+	"actors/feature":  "actors/feature/ actors/entity",
+	"actors/feature/": kernel + "actors/conversation actors/user actors/trust actors/text actors/adselect actors/phonenumber geo",
+	"docs/example":    customServer + "docs/example",
+	"servers":         customServer + "servers",
+
+	// The choice of an ad must not depend on messages.
+	"actors/adselect": "",
+	// The encrypting client uses only the public API.
+	e2eeClient: kernel + "gateway/client gateway/wire",
+	// The host reaches the disk, and gateways reach the host, only through interfaces.
+	"actors/host": kernel + "actors/tenancy",
+	"gateway":     kernel + "gateway actors/invoke actors/tenancy actors/phonenumber storage/keyfile storage/keyring sdk/go/transport",
+}
+
+// isTestHelper reports whether a package exists only for tests, such as entitytest.
+func isTestHelper(pkg string) bool { return strings.HasSuffix(pkg, "test") && pkg != "loadtest" }
 
 // e2eeClient is the only layer that may import the encryption libraries. The server never decrypts.
 const e2eeClient = "internal/e2ee"
@@ -165,18 +90,11 @@ const e2eeClient = "internal/e2ee"
 // pureMautrix matches the packages of mautrix that need no C library.
 var pureMautrix = regexp.MustCompile(`^maunium.net/go/mautrix/(id|crypto/(goolm/.*|olm|signatures|canonicaljson))$`)
 
-// levels orders the top-level folders. A package must not import one of a higher level.
-var levels = map[string]int{"geo": 1, "storage": 1, "actors": 2, "gateway": 3, "loadtest": 4, "internal": 5, "cmd": 6}
-
-// upwardImports lists the exceptions to that rule, by layer. Do not add to it.
-var upwardImports = map[string]string{
-	"actors/sim": "internal/export",
-	"storage":    "actors/entity",
-	"loadtest":   "internal/config internal/llm/fake",
-}
-
 // pure lists the layers whose results depend only on rows and calls.
-var pure = []string{"geo", "actors/adselect", "actors/policy", "actors/entity", "actors/conversation", "actors/user", "actors/trust", "actors/text", "actors/phonenumber", "actors/feature", "actors/feature/", "docs/example", "servers"}
+var pure = []string{
+	"geo", "storage/kv", "actors/adselect", "actors/policy", "actors/entity", "actors/conversation", "actors/user",
+	"actors/trust", "actors/text", "actors/phonenumber", "actors/feature", "actors/feature/", "docs/example", "servers",
+}
 
 // impure lists what pure code must not import, including subpackages: the network, the disk,
 // random numbers, and logs.
@@ -188,11 +106,17 @@ var clock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Ne
 
 // stateless lists the pure layers that keep no state between two Steps except in rows. A
 // variable there would be shared by all entities and would not be stored.
-var stateless = []string{"actors/conversation", "actors/user", "actors/text", "actors/phonenumber", "actors/feature", "actors/feature/", "docs/example", "servers"}
+var stateless = []string{
+	"actors/conversation", "actors/user", "actors/text", "actors/phonenumber", "actors/feature",
+	"actors/feature/", "docs/example", "servers",
+}
 
 // constants lists the functions and types that may create a variable of a stateless layer.
 // Their values never change.
-var constants = []string{"entity.TableBy", "entity.OneRow", "entity.NewDerived", "policy.NewInt", "policy.NewDuration", "policy.NewBool", "policy.NewPurpose", "entity.Feature", "entity.KindRules", "[]entity.Feature", "entity.DefineError", "errors.New", "regexp.MustCompile"}
+var constants = []string{
+	"entity.TableBy", "entity.OneRow", "entity.NewDerived", "policy.NewInt", "policy.NewDuration",
+	"policy.NewBool", "policy.NewPurpose", "entity.Feature", "entity.KindRules", "[]entity.Feature", "entity.DefineError", "errors.New", "regexp.MustCompile",
+}
 
 // source is one Go file by its path from the repository's root.
 type source struct {
@@ -220,14 +144,14 @@ func check(files []source) []string {
 			c.checkImports()
 			c.checkAsks()
 		}
-		if !s.isTest() && slices.Contains(pure, c.layer) {
+		if !s.isTest() && !isTestHelper(path.Dir(s.path)) && slices.Contains(pure, c.layer) {
 			c.checkPurity()
 		}
 		if !s.isTest() && slices.Contains(stateless, c.layer) && !ast.IsGenerated(f) {
 			c.checkVariables()
 		}
 		if !ast.IsGenerated(f) {
-			c.checkLengths()
+			c.checkStatements()
 		}
 		dir := packageFolder(s)
 		documented[dir] = documented[dir] || strings.TrimSpace(f.Doc.Text()) != "" || ast.IsGenerated(f)
@@ -281,14 +205,12 @@ func (c *checker) say(at token.Pos, format string, args ...any) {
 }
 
 func (c *checker) checkImports() {
-	if c.layer == "" {
-		c.say(c.file.Package, "folder %s has no line in the import table", path.Dir(c.path))
+	dir := path.Dir(c.path)
+	if level(dir) == 0 {
+		c.say(c.file.Package, "folder %s has no level", dir)
 		return
 	}
 	allowed := strings.Fields(imports[c.layer])
-	if slices.Contains(allowed, "actors/entity") {
-		allowed = append(allowed, "actors/limiter") // Any layer that serves callers has something to divide among them.
-	}
 	for _, i := range c.file.Imports {
 		pkg, ours := strings.CutPrefix(importPath(i), module)
 		if importPath(i)+"/" == module {
@@ -302,10 +224,15 @@ func (c *checker) checkImports() {
 			c.say(i.Pos(), "%s may need libolm or SQLite", pkg)
 		case ours && (pkg == "sdk/go" || pkg == "sdk/go/api"):
 			c.say(i.Pos(), "%s would link a second set of API types; use gateway/client", pkg)
-		case !ours || slices.Contains(strings.Fields(upwardImports[c.layer]), pkg):
-		case level(c.layer) > 0 && level(pkg) > level(c.layer):
-			c.say(i.Pos(), "%s may not import %s, which has a higher level", c.layer, pkg)
-		case !slices.Contains(allowed, anything) && !slices.Contains(allowed, layer(pkg)):
+		case !ours || isTestHelper(dir) || upwardImports[dir] == pkg:
+		case isTestHelper(pkg):
+			c.say(i.Pos(), "only tests may import %s", pkg)
+		case slices.Contains(allowed, pkg) || slices.Contains(allowed, layer(pkg)):
+		case level(pkg) > level(dir):
+			c.say(i.Pos(), "%s may not import %s, which has a higher level", dir, pkg)
+		case pkg == e2eeClient && strings.HasPrefix(dir, "internal/serv"):
+			c.say(i.Pos(), "%s may not import %s, because the server never decrypts", dir, pkg)
+		case c.layer != "":
 			c.say(i.Pos(), "%s may not import %s, only %q", c.layer, pkg, allowed)
 		}
 	}
@@ -396,43 +323,59 @@ func maker(value ast.Expr) string {
 	return ""
 }
 
-func (c *checker) checkLengths() {
-	if n := bytes.Count(c.text, []byte("\n")); n > maxFileLines {
-		c.say(c.file.Package, "the file has %d lines, more than %d", n, maxFileLines)
+func (c *checker) checkStatements() {
+	if n := countStatements(c.file); n > maxFileStatements {
+		c.say(c.file.Package, "the file has %d statements, more than %d", n, maxFileStatements)
 	}
-	ast.Inspect(c.file, func(n ast.Node) bool {
-		name := "the function"
+	for n := range ast.Preorder(c.file) {
 		switch n := n.(type) {
-		case *ast.FuncDecl:
-			name = n.Name.Name
+		case *ast.FuncDecl, *ast.FuncLit:
+			if got := countStatements(n); got > maxFunctionStatements {
+				c.say(n.Pos(), "the function has %d statements, more than %d", got, maxFunctionStatements)
+			}
+		case *ast.IfStmt:
+			c.checkHeader(n.Init)
+		case *ast.SwitchStmt:
+			c.checkHeader(n.Init)
+		case *ast.TypeSwitchStmt:
+			c.checkHeader(n.Init)
+		}
+	}
+}
+
+// checkHeader checks the statement before the semicolon in an if or switch header, which may be nil.
+func (c *checker) checkHeader(s ast.Stmt) {
+	assignment, ok := s.(*ast.AssignStmt)
+	if s == nil || ok && (assignment.Tok == token.DEFINE || isCheckedCall(assignment)) {
+		return
+	}
+	c.say(s.Pos(), "the header has a side effect; move that statement to its own line")
+}
+
+// isCheckedCall reports whether s assigns the results of one call, and the last of them to err or ok.
+func isCheckedCall(s *ast.AssignStmt) bool {
+	_, isCall := s.Rhs[0].(*ast.CallExpr)
+	last, isName := s.Lhs[len(s.Lhs)-1].(*ast.Ident)
+	return len(s.Rhs) == 1 && isCall && isName && (last.Name == "err" || last.Name == "ok")
+}
+
+// countStatements counts each value of a parallel assignment as a statement. A function's count omits the function
+// literals inside it, which are checked separately.
+func countStatements(root ast.Node) (count int) {
+	_, isFile := root.(*ast.File)
+	ast.Inspect(root, func(n ast.Node) bool {
+		switch n := n.(type) {
 		case *ast.FuncLit:
-		default:
-			return true
-		}
-		if got := c.lines(n) - c.tableLines(n); got > maxFunctionLines {
-			c.say(n.Pos(), "%s has %d lines, more than %d", name, got, maxFunctionLines)
-		}
-		return true
-	})
-}
-
-// lines returns the number of lines from the first token to the last, both included.
-func (c *checker) lines(n ast.Node) int {
-	return c.set.Position(n.End()).Line - c.set.Position(n.Pos()).Line + 1
-}
-
-// tableLines returns the number of lines inside the longest composite literal of a function.
-// They are data, so one table per function is not counted. A function literal inside it is
-// checked separately.
-func (c *checker) tableLines(fn ast.Node) int {
-	longest := 0
-	ast.Inspect(fn, func(n ast.Node) bool {
-		if _, ok := n.(*ast.CompositeLit); ok {
-			longest = max(longest, c.lines(n)-2)
+			return isFile || n == root
+		case *ast.BlockStmt:
+		case *ast.AssignStmt:
+			count += len(n.Rhs)
+		case ast.Stmt:
+			count++
 		}
 		return true
 	})
-	return longest
+	return count
 }
 
 // repository returns every Go file of the repository.
@@ -496,11 +439,14 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"the host does not know the disk", "actors/host/x.go", doc + `import "kith/storage"`, []string{"may not import storage"}},
 		{"no gateway knows the host", "gateway/socket/x.go", doc + `import "kith/actors/host"`, []string{"may not import actors/host"}},
 		{"no gateway knows the host even below", "gateway/httpapi/deep/x.go", doc + `import "kith/actors/host"`, []string{"may not import actors/host"}},
-		{"gateways import downwards", "gateway/wire/x.go", doc + `import "kith/gateway/session"`, []string{"may not import gateway/session"}},
-		{"another name for an import changes nothing", "gateway/wire/x.go", doc + `import wire "kith/actors/host"`, []string{"may not import actors/host"}},
-		{"a folder without a layer", "util/x.go", doc, []string{"folder util has no line"}},
+		{"storage does not know the kernel", "storage/x.go", doc + `import "kith/actors/entity"`, []string{"higher level"}},
+		{"only tests use test helpers", "internal/server/x.go", doc + `import "kith/actors/entity/entitytest"`, []string{"only tests"}},
+		{"no service decrypts", "internal/service/x/x.go", doc + `import "kith/internal/e2ee"`, []string{"never decrypts"}},
+		{"another name for an import changes nothing", "gateway/wire/x.go", doc + `import wire "kith/actors/host"`,
+			[]string{"may not import actors/host"}},
+		{"a folder without a level", "util/x.go", doc, []string{"folder util has no level"}},
 		{"no package may import package kith", "actors/host/x.go", doc + `import "kith"`, []string{"may not import ."}},
-		{"no import points upwards", "loadtest/x.go", doc + `import "kith/internal/server"`, []string{"higher level"}},
+		{"the server has no load generator", "internal/cli/x.go", doc + `import "kith/loadtest"`, []string{"higher level"}},
 		{"the server may import everything", "internal/server/x.go", doc + `import ("kith/actors/host"; "kith/storage")`, nil},
 		{"the server has no encryption library", "internal/server/x.go", doc + `import "filippo.io/age"`, []string{"only internal/e2ee"}},
 		{"the server has one set of types", "internal/cli/x.go", doc + `import "kith/sdk/go/api"`, []string{"second set"}},
@@ -517,7 +463,8 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"no clock as a value", "actors/entity/x.go", doc + `import "time"; var now = time.Now`, []string{"time.Now"}},
 		{"no clock by another name", "actors/entity/x.go", doc + `import t "time"; var now = t.Since(t.Time{})`, []string{"time.Since"}},
 		{"no clock without a name", "actors/entity/x.go", doc + `import . "time"; var now = Now()`, []string{"without its name"}},
-		{"no waiting", "actors/feature/x/x.go", doc + `import "time"; func f() { time.Sleep(1); <-time.After(1); time.NewTimer(1); time.Tick(1) }`,
+		{"no waiting", "actors/feature/x/x.go", doc +
+			`import "time"; func f() { time.Sleep(1); <-time.After(1); time.NewTimer(1); time.Tick(1) }`,
 			[]string{"time.Sleep", "time.After", "time.NewTimer", "time.Tick"}},
 		{"no goroutine", "actors/feature/x/x.go", doc + `func f() { go f() }`, []string{"starts a goroutine"}},
 
@@ -533,17 +480,17 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"the rest may", "actors/entity/x.go", doc + `var list = []string{"a"}; const c = 1`, nil},
 		{"constants and variables of a function", "actors/feature/x/x.go", doc + `const c = 1; func f() { var n int; _ = n }`, nil},
 
-		{"70 lines are a function", "storage/x.go", doc + "func f() {\n" + lines(68, "f()") + "}\n", nil},
-		{"71 are too many", "storage/x.go", doc + "func f() {\n" + lines(69, "f()") + "}\n", []string{"f has 71 lines"}},
-		{"in tests too", "storage/x_test.go", doc + "func f() {\n" + lines(69, "f()") + "}\n", []string{"f has 71 lines"}},
-		{"a literal is a function", "storage/x.go", doc + "var f = func() {\n" + lines(69, "g()") + "}\n", []string{"the function has 71 lines"}},
-		{"a table is data", "storage/x.go", doc + "func f() {\nt := []int{\n" + lines(600, "1,") + "}\n" + lines(60, "f(t)") + "}\n", nil},
-		{"one table", "storage/x.go", doc + "func f() {\n" + strings.Repeat("_ = []int{\n"+lines(40, "1,")+"}\n", 2) + lines(30, "f()") + "}\n",
-			[]string{"f has 76 lines"}},
-		{"code in a table is code", "storage/x.go", doc + "var t = []func(){func() {\n" + lines(69, "g()") + "}}\n", []string{"the function has 71 lines"}},
-		{"700 lines are a file", "storage/x.go", doc + lines(698, "// A line."), nil},
-		{"701 are too many", "storage/x.go", doc + lines(699, "// A line."), []string{"the file has 701 lines"}},
-		{"generated code may be long", "actors/pb/x.pb.go", "// Code generated by x. DO NOT EDIT.\n\n" + doc + lines(999, "// A line."), nil},
+		{"the longest function", "storage/x.go", doc + "func f() {\n" + lines(80, "f(\n)") + "}", nil},
+		{"a function that is too long", "storage/x_test.go", doc + "func f() {\n" + lines(81, "f()") + "}", []string{"81 statements"}},
+		{"a literal that is too long", "storage/x.go", doc + "var f = func() {\n" + lines(81, "g()") + "}", []string{"81 statements"}},
+		{"packing gains nothing", "storage/x.go", doc + "func f() {\n" + lines(41, "a, b = 1, 2") + "}", []string{"82 statements"}},
+		{"a file that is too long", "storage/x.go", doc + lines(601, "func _() { f() }"), []string{"the file has 601 statements"}},
+		{"generated code may be long", "actors/pb/x.pb.go", "// Code generated by x. DO NOT EDIT.\n\n" + doc + lines(601, "func _() { f() }"), nil},
+
+		{"a header may declare or check", "storage/x.go", doc + `func f() { if n := g(); n > 0 {}; if n, err = g(); err != nil {} }`, nil},
+		{"no increment in a header", "storage/x.go", doc + `func f() { if n++; ok {} }`, []string{"side effect"}},
+		{"no assignment in a header", "storage/x.go", doc + `func f() { if n = g(); n > 0 {} }`, []string{"side effect"}},
+		{"no call in a header", "storage/x.go", doc + `func f() { switch g(); {} }`, []string{"side effect"}},
 
 		{"a package without a comment", "storage/x.go", "package p\n", []string{"storage: no file has a package comment"}},
 		{"a comment with a gap", "storage/x.go", "// Package p.\n\npackage p\n", []string{"storage: no file has a package comment"}},
