@@ -10,19 +10,23 @@ MODULE := $(shell sed -n 's/^module //p' go.mod)
 # Build, lint and test use the same flags, so that they share Go's build cache. Debug information
 # accounts for a quarter of the build time, so it is omitted unless DEBUG=1.
 NO_DEBUG := -gcflags=$(MODULE)/...=-dwarf=false -ldflags=-s
-export GOFLAGS := $(shell go env GOFLAGS) -trimpath '-toolexec=env GOGC=400' $(if $(filter 1,$(DEBUG)),,$(NO_DEBUG))
+# The store does not use zstd. This tag keeps Pebble from compiling a large C library for it.
+TAGS := pebblegozstd
+export GOFLAGS := $(shell go env GOFLAGS) -tags=$(TAGS) -trimpath '-toolexec=env GOGC=400' $(if $(filter 1,$(DEBUG)),,$(NO_DEBUG))
 
-# Only tests are compiled with mutants. Vet is off here because `make lint` runs it.
-export TEST_FLAGS := -tags mutants -vet off -count 1 -parallel 6
-GO_TEST := go test $(TEST_FLAGS)
+# A -tags flag replaces the one in GOFLAGS.
+export MUTANT_TAGS := mutants,$(TAGS)
+# Vet is off here because `make lint` runs it. Outside CI, `make test` skips packages that have not changed.
+export TEST_FLAGS := -vet off -parallel 6 $(if $(CI),-count 1)
+GO_TEST := go test $(TEST_FLAGS) -count 1 $(if $(MUTANTS),-tags $(MUTANT_TAGS))
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+: .*##' Makefile | sed 's/:.*##/\t/' | expand -t 15
 
-run: build ## start a server with demo data, stored in ./data
+run: server ## start a server with demo data, stored in ./data
 	@exec bin/kith dev --keep
 
-cluster: build ## start the demo on three nodes that you can kill and restart; GATEWAYS=2 adds gateways, SETS=2 a replica set
+cluster: server ## start the demo on three nodes that you can kill and restart; GATEWAYS=2 adds gateways, SETS=2 a replica set
 ifeq ($(filter-out 1,$(SETS)),)
 	@exec bin/kith dev --nodes 3 $(if $(GATEWAYS),--gateways $(GATEWAYS))
 else
@@ -30,8 +34,11 @@ else
 	@s3=$$($(SCRIPTS)/s3) && exec bin/kith dev --nodes 3 --sets $(SETS) --gateways $(or $(GATEWAYS),2) --s3-server "$$s3"
 endif
 
-build: ## build bin/kith; DEBUG=1 keeps debug information
-	@$(SCRIPTS)/build
+build: ## build bin/kith and the load generator bin/kith-load; DEBUG=1 keeps debug information
+	@$(SCRIPTS)/build kith kith-load
+
+server: ## build only bin/kith
+	@$(SCRIPTS)/build kith
 
 release: ## build archives, packages and images in bin/release; VERSION=1.0.0, ARCHS="amd64 arm64"
 	@$(SCRIPTS)/release
@@ -48,7 +55,7 @@ sdk-typescript: ## pack the TypeScript SDK as bin/kith-sdk.tgz
 
 check: lint check-generated ## run the linters and check the generated code
 
-lint: ## run gofmt, go vet and staticcheck
+lint: ## run golangci-lint
 	@$(SCRIPTS)/lint
 
 check-generated: ## fail if generated code is out of date
@@ -56,7 +63,7 @@ check-generated: ## fail if generated code is out of date
 
 feature: generate ## test one feature: ONLY=polls
 	$(GO_TEST) ./test/features -run '(?i)^Test(Scripts|AllFeatures_|$(ONLY)_)' -feature '$(ONLY)'
-	$(GO_TEST) -short ./actors ./actors/pb ./docs ./internal/{config,export,legal}
+	$(GO_TEST) -short ./actors ./actors/pb ./internal/{config,docsite,export,legal}
 
 test: ## run the checks and the fast tests; do this before each commit
 	@$(SCRIPTS)/test fast
@@ -68,12 +75,12 @@ test-all: ## run everything that CI runs: test, then test-slow
 	@$(MAKE) --keep-going test test-slow
 
 nightly: ## run all browser tests, all Go tests under the race detector, long simulations, fuzzing and the soak test
-	@$(MAKE) --keep-going browsers race sim cluster-sim fuzz soak retention broadcast endurance FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
+	@$(MAKE) --keep-going browsers race sim cluster-sim fuzz soak retention broadcast endurance MUTANTS=1 FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
 
 broadcast: ## kill a server while it sends a notice to USERS=100000 users
 	cd test/clients && $(GO_TEST) -v -count 1 -timeout 1h -run TestServiceMessages_SurviveKill . -notice-users $(or $(USERS),100000)
 
-unit: ## run Go tests: PKG=./storage ONLY=TestPurge
+unit: ## run Go tests: PKG=./storage ONLY=TestPurge; MUTANTS=1 includes the tests that need mutants
 	$(GO_TEST) -timeout 30m -run '$(value ONLY)' $(or $(PKG),./...)
 
 race: ## run Go tests with the race detector; accepts PKG and ONLY
@@ -101,6 +108,9 @@ screenshots: build ## take a screenshot of every screen; ONLY="poll" selects by 
 	@$(SCRIPTS)/npm-install web
 	@ONLY="$(ONLY)" node web/test/screenshots.mjs
 
+seeds: ## replace the stored simulation seeds that a change has invalidated
+	$(GO_TEST) -tags $(MUTANT_TAGS) -timeout 1h ./test/features ./actors/cluster ./actors/cluster/raft -run 'TestMutants|TestSimulation_' -update-seeds
+
 sim: ## run the crash simulation with new seeds; FOR=10m, FIRST=seed
 	$(GO_TEST) ./test/features -run 'TestCrash$$' -timeout 0 -for $(or $(FOR),2m) -first $(or $(FIRST),$$(date +%s)000) -v
 
@@ -108,7 +118,7 @@ cluster-sim: ## simulate clusters with faults; FOR=10m, FIRST=seed
 	$(GO_TEST) ./actors/cluster/raft ./actors/cluster -run TestSimulated -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
 
 cluster-faults: build ## inject faults into real nodes under load; needs root; FAULTS=n, ONLY=kill,pause, SEED=n, GATEWAYS=n, SETS=n, SPLIT_KILLS=n, MUTANT=name
-	$(if $(MUTANT),go build -tags mutants -o bin/kith-mutants ./cmd/kith)
+	$(if $(MUTANT),go build -tags $(MUTANT_TAGS) -o bin/kith-mutants ./cmd/kith)
 	go build -o bin/kith-faults ./loadtest/faults
 	bin/kith-faults -kith bin/kith$(if $(MUTANT),-mutants) -mutant '$(MUTANT)' -gateways $(or $(GATEWAYS),0) \
 		-sets $(or $(SETS),1) -split-kills $(or $(SPLIT_KILLS),0) -faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)

@@ -9,7 +9,7 @@
 //
 // To add one, declare it here, list it in [Server] or [Raft], and store the seed that detects it:
 //
-//	go test -tags mutants ./test/features -run TestMutants -update-seeds
+//	make seeds
 package mutant
 
 // ID is the name of a mutant.
