@@ -115,7 +115,7 @@ func (s *Server) runEngine(addrs []string, options ...gnet.Option) error {
 	}
 	err := gnet.Rotate(s, keys, options...)
 	for _, key := range keys {
-		//lint:ignore SA1019 Engine.Stop does not remove the entry.
+		//nolint:staticcheck // Engine.Stop does not remove the entry.
 		_ = gnet.Stop(context.Background(), key) // The error only reports that the engine has already stopped.
 	}
 	return err

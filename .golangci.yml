@@ -1,0 +1,33 @@
+# `make lint` applies this configuration to every Go module of the repository.
+version: "2"
+
+linters:
+  default: none
+  enable:
+    - govet
+    - ineffassign
+    - misspell
+    - staticcheck
+    - unused
+  settings:
+    staticcheck:
+      # The defaults of the staticcheck command, which leave out naming rules and optional refactorings.
+      checks: [all, -QF*, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -ST1023]
+  exclusions:
+    paths:
+      - node_modules
+    rules:
+      # Tests may import their helpers with a dot.
+      - path: _test\.go
+        text: ST1001
+
+formatters:
+  enable:
+    - gofmt
+  settings:
+    gofmt:
+      simplify: false
+
+issues:
+  max-issues-per-linter: 0
+  max-same-issues: 0
