@@ -92,7 +92,7 @@ func (e *activeDownloads) begin(who ratelimit.User, mine *exportSlot) *httpapi.P
 	if err != nil {
 		slow := e.slowest(who.Tenant, err == errTooManyExportDownloads, mine.began)
 		if slow == nil || again {
-			p := httpapi.ProblemOf(errTooManyExportDownloads)
+			p := httpapi.ProblemOf(err)
 			p.RetryAfter = time.Minute
 			return p
 		}

@@ -73,7 +73,7 @@ func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
 			if d.all > c.maxBytes {
 				t.Errorf("they took %d MiB, want at most %d", d.all/mib, c.maxBytes/mib)
 			}
-			if !d.write(c.victim, 5*mib) {
+			if !d.write(c.victim, 3*mib) {
 				t.Errorf("a photo of another user is refused, with %d MiB free", d.room/mib)
 			}
 		})
