@@ -55,14 +55,19 @@ func (a relayAccess) allocate(t *testing.T) (net.PacketConn, error) {
 	t.Helper()
 	udp, err := net.ListenPacket("udp", "127.0.0.1:0")
 	must(t, err)
+	return a.allocateOver(t, udp)
+}
+
+func (a relayAccess) allocateOver(t *testing.T, transport net.PacketConn) (net.PacketConn, error) {
+	t.Helper()
 	client, err := turn.NewClient(&turn.ClientConfig{
-		TURNServerAddr: a.address(), Conn: udp, Username: a.Servers[0].Username, Password: a.Servers[0].Credential,
+		TURNServerAddr: a.address(), Conn: transport, Username: a.Servers[0].Username, Password: a.Servers[0].Credential,
 		LoggerFactory: &logging.DefaultLoggerFactory{Writer: io.Discard},
 	})
 	must(t, err)
 	must(t, client.Listen())
 	t.Cleanup(func() {
-		udp.Close()
+		transport.Close()
 		client.Close()
 	})
 	conn, err := client.Allocate()

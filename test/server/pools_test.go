@@ -1,10 +1,14 @@
 package server_test
 
 import (
+	"bytes"
+	"cmp"
 	"crypto/ed25519"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"image"
+	"image/png"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -12,6 +16,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/limiter"
+	"kith/gateway/httpapi"
 	"kith/internal/cli"
 	"kith/internal/config"
 	"kith/internal/llm/fake"
@@ -26,15 +31,15 @@ type poolUse struct {
 	await func()
 	// perTenant means that ann's account does not pay for the request.
 	perTenant bool
+	// tenant makes the request. The default is ann's tenant.
+	tenant entity.Tenant
+	// perSecond means that the pool belongs to a limiter.Rate.
+	perSecond bool
 }
 
 // poolsTestedElsewhere names the test of each pool that no simple request reaches.
 var poolsTestedElsewhere = map[string]string{
-	"commands":          "TestAdmission_FloodLeavesRoomForOthers",
-	"costly_media":      "TestScheduler_BacklogOfOneTenantDoesNotDelayAnother",
-	"easemob_transfers": "TestPool_LeavesRoomForOthers",
-	"relay_bandwidth":   "TestRelay_FloodLeavesRoomForOthers",
-	"relay_connections": "TestRelay_FloodLeavesRoomForOthers",
+	"commands": "TestAdmission_FloodLeavesRoomForOthers",
 }
 
 // The test fails for a new pool until it is listed in poolFixture.uses.
@@ -54,13 +59,14 @@ func TestPools_OnePartyCannotStarveAnother(t *testing.T) {
 			}
 			continue
 		}
-		payer := limiter.PartyOf(entity.UserCaller(demo, "ann", ""))
+		tenant := cmp.Or(use.tenant, demo)
+		payer := limiter.PartyOf(entity.UserCaller(tenant, "ann", ""))
 		if use.perTenant {
-			payer = limiter.Party{Tenant: demo}
+			payer = limiter.Party{Tenant: tenant}
 		}
 		use.wantRejected(t, pool, payer)
 		use.wantServed(t, pool, "a developer with five apps", accountsOf(200, apps...))
-		use.wantServed(t, pool, "another account", accountsOf(1, demo))
+		use.wantServed(t, pool, "another account", accountsOf(1, tenant))
 	}
 	for name := range uses {
 		t.Errorf("the server has no pool %s", name)
@@ -71,10 +77,8 @@ func TestPools_OnePartyCannotStarveAnother(t *testing.T) {
 func (u poolUse) wantRejected(t *testing.T, pool *limiter.Pool, payer limiter.Party) {
 	name := pool.Stats().Name
 	servertest.Eventually(t, name+" is idle", func() bool { return pool.Stats().Used == 0 })
-	release := saturate(pool, []limiter.Party{payer})
+	rejected, release, err := u.requestSaturated(t, pool, []limiter.Party{payer})
 	defer release()
-	rejected := pool.Stats().Rejected
-	err := u.request()
 	servertest.Eventually(t, name+" rejects the request", func() bool { return pool.Stats().Rejected > rejected })
 	if err == nil && u.await == nil {
 		t.Errorf("%s: a request beyond the caller's share succeeded", name)
@@ -86,13 +90,35 @@ func (u poolUse) wantRejected(t *testing.T, pool *limiter.Pool, payer limiter.Pa
 }
 
 func (u poolUse) wantServed(t *testing.T, pool *limiter.Pool, attacker string, parties []limiter.Party) {
-	release := saturate(pool, parties)
+	_, release, err := u.requestSaturated(t, pool, parties)
 	defer release()
-	if err := u.request(); err != nil {
+	if err != nil {
 		t.Errorf("%s, saturated by %s: %v", pool.Stats().Name, attacker, err)
 	} else if u.await != nil {
 		u.await()
 	}
+}
+
+// requestSaturated saturates the pool and makes the request. rejected is the pool's count just before the request.
+func (u poolUse) requestSaturated(t *testing.T, pool *limiter.Pool, parties []limiter.Party) (rejected int64, release func(), err error) {
+	if !u.perSecond {
+		release = saturate(pool, parties)
+		rejected = pool.Stats().Rejected
+		return rejected, release, u.request()
+	}
+	// The first request of each second empties a rate, so its leases must not be released.
+	servertest.Eventually(t, "an attempt fits in one second", func() bool {
+		err = u.request()
+		if err != nil || pool.Stats().Used > pool.Stats().Capacity/100 {
+			return false // The previous attempt's second has not ended.
+		}
+		saturate(pool, parties)
+		before := pool.Stats()
+		rejected = before.Rejected
+		err = u.request()
+		return pool.Stats().Used >= before.Used
+	})
+	return rejected, func() {}, err
 }
 
 func accountsOf(n uint64, tenants ...entity.Tenant) (all []limiter.Party) {
@@ -207,6 +233,8 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		"bot_uploads":           {request: sendVideo},
 		"bot_webhooks":          {request: fx.writeToWebhookBot, await: func() { fx.awaitVisit(fmt.Sprint("/bot", fx.serial)) }},
 		"connections":           {request: connect, await: func() { must(fx.t, servertest.Receive(fx.t, connected)) }, perTenant: true},
+		"costly_media":          {request: fx.sendCostlyPhoto},
+		"easemob_transfers":     fx.easemobUpload(),
 		"exports":               {request: fx.export},
 		"file_transfers":        {request: sendPhoto},
 		"http_connections":      {request: listChats},
@@ -221,6 +249,8 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		"push_senders":          {request: fx.notify, await: func() { fx.awaitVisit(fmt.Sprint("/push", fx.serial)) }, perTenant: true},
 		"queries":               {request: listChats},
 		"relay_allocations":     {request: fx.allocateRelay},
+		"relay_bandwidth":       {request: fx.packetSender(), perSecond: true},
+		"relay_connections":     {request: fx.allocateRelayOverTCP},
 		"request_memory":        {request: listChats},
 		"user_subscriptions":    {request: fx.connectAndFollow},
 		"webhooks":              {request: createGroup, await: awaitWebhook, perTenant: true},
@@ -284,9 +314,25 @@ func (fx *poolFixture) notify() error {
 	return nil
 }
 
-func (fx *poolFixture) allocateRelay() error {
-	_, err := fx.relayAccess(fx.t, "ann", fx.joinCall(fx.t, fx.direct, "ann")).allocate(fx.t)
-	return err
+// sendCostlyPhoto sends a blank image, which is costly because it has many pixels per byte.
+func (fx *poolFixture) sendCostlyPhoto() error {
+	var file bytes.Buffer
+	must(fx.t, png.Encode(&file, image.NewGray(image.Rect(0, 0, 1100, 1000))))
+	return statusError(fx.bot.upload("sendPhoto", "a.png", file.Bytes(), "photo", "attach://file"))
+}
+
+// easemobUpload creates an app, because only stored tenants have the Easemob API.
+func (fx *poolFixture) easemobUpload() poolUse {
+	url := "http://" + fx.InternalPort.Addr().String() + "/admin/tenants/create"
+	created, err := httpapi.OperatorClient(fx.Dir).Post(url, "application/json", strings.NewReader(`{"tenant":"acme","app":"chat","profile":"easemob"}`))
+	must(fx.t, err)
+	secret := servertest.ReadResponse(fx.t, created).Want(fx.t, 200, "").Field("client_secret")
+	backend := httpClient{fx.t, fx.HTTPURL(), bearer(secret)}
+	body := []byte("--cut\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.txt\"\r\n\r\nTides\r\n--cut--\r\n")
+	upload := func() error {
+		return statusError(backend.request("POST", "/acme/chat/chatfiles", body, "Content-Type", "multipart/form-data; boundary=cut"))
+	}
+	return poolUse{request: upload, perTenant: true, tenant: fx.Tenants.Named("acme").Number}
 }
 
 func (fx *poolFixture) sendLargeBotRequest() error {
