@@ -82,6 +82,19 @@ func (s *Server) Mount(routes ...Route) error {
 	return s.addRoutes(added)
 }
 
+// Routes returns all routes, including those of API methods, sorted by path.
+func (s *Server) Routes() (all []Route) {
+	t := s.routes.Load()
+	for _, r := range t.literal {
+		all = append(all, r.Route)
+	}
+	for _, r := range t.patterns {
+		all = append(all, r.Route)
+	}
+	slices.SortFunc(all, func(a, b Route) int { return strings.Compare(a.Path, b.Path) })
+	return all
+}
+
 // A route is a mounted Route.
 type route struct {
 	Route
