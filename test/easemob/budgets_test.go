@@ -9,7 +9,7 @@ import (
 	"kith/internal/service/easemob"
 )
 
-// budgetExemptions lists the endpoints, other than GET and DELETE, that an app over its budget can call. They store nothing, or
+// budgetExemptions lists the endpoints, other than GET, that an app over its budget can call. They store nothing, or
 // use only the commands in test/server/testdata/budget_exemptions.txt.
 var budgetExemptions = []string{
 	// These read or deliver data without storing it.
@@ -23,27 +23,78 @@ var budgetExemptions = []string{
 	"POST chatrooms/{id}/admin", "POST chatrooms/{id}/mute", "POST chatrooms/{id}/blocks/users", "POST chatrooms/{id}/blocks/users/{user}",
 }
 
-func TestBudget_CoversEveryEndpoint(t *testing.T) {
-	t.Parallel()
+// budgetDeletions lists the DELETE endpoints that must succeed for an app over its budget, in the order of the test's calls.
+// Two are refused, because their commands can also add data: "DELETE metadata/user/{user}" and "DELETE chatrooms/{id}/ban".
+var budgetDeletions = []string{
+	"DELETE users/{user}/contacts/users/{other}", "DELETE users/{user}/blocks/users/{other}",
+	"DELETE chatgroups/{id}/admin/{user}", "DELETE chatgroups/{id}/mute/{user}", "DELETE chatgroups/{id}/blocks/users/{user}",
+	"DELETE chatgroups/{id}/ban", "DELETE chatgroups/{id}/users/{user}", "DELETE chatgroups/{id}",
+	"DELETE chatrooms/{id}/admin/{user}", "DELETE chatrooms/{id}/mute/{user}", "DELETE chatrooms/{id}/blocks/users/{user}",
+	"DELETE chatrooms/{id}", "DELETE users/{user}",
+}
+
+const shopChat = `{"groupname":"Shop","name":"Shop","description":"Tea","public":true,"owner":"ann","members":["bob"]}`
+
+// newBudgetApp returns an app with five users, a group and a room.
+func newBudgetApp(t *testing.T) (a *app, group, room string) {
+	t.Helper()
 	if now := time.Now().UTC(); now.Add(5*time.Minute).Day() != now.Day() {
 		t.Skip("the daily budgets would reset during the test")
 	}
-	a := newApp(t)
+	a = newApp(t)
 	a.users("ann", "bob", "cat", "dan", "eve")
-	const chat = `{"groupname":"Shop","name":"Shop","description":"Tea","public":true,"owner":"ann","members":["bob"]}`
-	group := a.rest("POST chatgroups", chat).want(200, "").get("data.groupid")
-	room := a.rest("POST chatrooms", chat).want(200, "").get("data.id")
-	a.rest("POST users/eve/deactivate", "").want(200, "")
+	group = a.rest("POST chatgroups", shopChat).want(200, "").get("data.groupid")
+	room = a.rest("POST chatrooms", shopChat).want(200, "").get("data.id")
+	return a, group, room
+}
+
+func (a *app) exhaustBudget() {
+	a.t.Helper()
 	a.server.AwaitSettled()
 	a.admin("tenants/set", map[string]any{"tenant": a.name, "settings": map[string]string{"policy.tenant_daily_write_bytes": "4"}})
+}
+
+func TestBudget_AllowsDeletions(t *testing.T) {
+	t.Parallel()
+	a, group, room := newBudgetApp(t)
+	a.rest("PUT metadata/user/bob", "sign=old").want(200, "")
+	a.rest("POST users/bob/contacts/users/cat", "").want(200, "")
+	a.rest("POST users/bob/blocks/users", `{"usernames":["dan"]}`).want(200, "")
+	a.rest("POST chatgroups/"+group+"/users", `{"usernames":["cat","dan"]}`).want(200, "")
+	for _, chat := range []string{"chatgroups/" + group, "chatrooms/" + room} {
+		a.rest("POST "+chat+"/admin", `{"newadmin":"bob"}`).want(200, "")
+		a.rest("POST "+chat+"/mute", `{"usernames":["cat"],"mute_duration":-1}`).want(200, "")
+		a.rest("POST "+chat+"/blocks/users/dan", "").want(200, "")
+		a.rest("POST "+chat+"/ban", "").want(200, "")
+	}
+	a.exhaustBudget()
+
+	paths := strings.NewReplacer("chatgroups/{id}", "chatgroups/"+group, "chatrooms/{id}", "chatrooms/"+room, "mute/{user}", "mute/cat",
+		"blocks/users/{user}", "blocks/users/dan", "blocks/users/{other}", "blocks/users/dan", "{user}", "bob", "{other}", "cat")
+	for _, endpoint := range budgetDeletions {
+		got := a.rest(paths.Replace(endpoint), "")
+		if got.StatusCode != 200 || strings.Contains(got.Text, `"result":false`) {
+			t.Errorf("%s = %d %s, want success", endpoint, got.StatusCode, strings.TrimSpace(got.Text))
+		}
+	}
+}
+
+func TestBudget_CoversEveryEndpoint(t *testing.T) {
+	t.Parallel()
+	a, group, room := newBudgetApp(t)
+	a.rest("POST users/eve/deactivate", "").want(200, "")
+	a.rest("PUT metadata/user/cat", "sign=old").want(200, "")
+	mutedRoom := a.rest("POST chatrooms", shopChat).want(200, "").get("data.id")
+	a.rest("POST chatrooms/"+mutedRoom+"/ban", "").want(200, "")
+	a.exhaustBudget()
 
 	bodies := map[string]string{
 		"POST users":                       `{"username":"new","password":"123"}`,
 		"PUT users/{user}":                 `{"nickname":"New"}`,
 		"PUT metadata/user/{user}":         "sign=new",
 		"POST chatrooms/{id}/announcement": `{"announcement":"New"}`,
-		"POST chatgroups":                  chat,
-		"POST chatrooms":                   chat,
+		"POST chatgroups":                  shopChat,
+		"POST chatrooms":                   shopChat,
 		"PUT chatrooms/{id}":               `{"name":"New"}`,
 		"POST chatgroups/{id}/users":       `{"usernames":["cat"]}`,
 		"POST messages":                    `{"target_type":"users","target":["bob"],"from":"ann","msg":{"type":"txt","msg":"Hello"}}`,
@@ -51,9 +102,9 @@ func TestBudget_CoversEveryEndpoint(t *testing.T) {
 		"POST messages/chatgroups":         `{"to":["` + group + `"],"from":"ann",` + hello + `}`,
 	}
 	paths := strings.NewReplacer("chatgroups/{id}", "chatgroups/"+group, "chatrooms/{id}", "chatrooms/"+room, "{user}/activate", "eve/activate",
-		"{user}", "cat", "{other}", "dan")
+		"DELETE chatrooms/{id}", "DELETE chatrooms/"+mutedRoom, "{user}", "cat", "{other}", "dan")
 	for _, endpoint := range easemob.Endpoints() {
-		if strings.HasPrefix(endpoint, "GET ") || strings.HasPrefix(endpoint, "DELETE ") || slices.Contains(budgetExemptions, endpoint) {
+		if strings.HasPrefix(endpoint, "GET ") || slices.Contains(budgetDeletions, endpoint) || slices.Contains(budgetExemptions, endpoint) {
 			continue
 		}
 		var got reply
@@ -63,7 +114,7 @@ func TestBudget_CoversEveryEndpoint(t *testing.T) {
 			got = a.rest(paths.Replace(endpoint), bodies[endpoint])
 		}
 		if got.StatusCode != 429 || !strings.Contains(got.Text, "daily_storage_limit") || got.Header.Get("Retry-After") == "" {
-			t.Errorf("%s = %d %s, want 429 with a retry time, or an entry in budgetExemptions", endpoint, got.StatusCode, strings.TrimSpace(got.Text))
+			t.Errorf("%s = %d %s, want 429 with a retry time, or an entry in budgetExemptions or budgetDeletions", endpoint, got.StatusCode, strings.TrimSpace(got.Text))
 		}
 	}
 }
