@@ -19,7 +19,7 @@ interface FileUsage {
 const kept = 'Messages, profile photos and the evidence of reports are kept. This can’t be undone.';
 const evidenceWarning =
   'Reviewers lose these files, even in open cases. Files under a legal hold are kept. This can’t be undone.';
-const megabyte = 1e6;
+const mebibyte = 1 << 20;
 
 /** Files does not poll, because each request scans the tenant's accounts and is audited. */
 export function Files() {
@@ -53,10 +53,10 @@ export function Files() {
         confirmation.value = {
           title: `Remove the ${order} encrypted files?`,
           description: 'Recipients who haven’t saved these files lose them. This can’t be undone.',
-          field: 'Space to free, in MB',
+          field: 'Space to free, in MiB',
           button: 'Remove',
           perform: (size) => {
-            if (Number(size) > 0) remove({ encrypted: order, bytes: Math.ceil(Number(size) * megabyte) });
+            if (Number(size) > 0) remove({ encrypted: order, bytes: Math.ceil(Number(size) * mebibyte) });
             else showToast('Enter a number, such as 500.');
           },
         };

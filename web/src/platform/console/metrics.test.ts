@@ -26,7 +26,7 @@ test('what is not known is not 0', () => {
     '0',
     '–',
     '0 B',
-    '24.6 GB',
+    '22.9 GiB',
   ]);
 });
 

@@ -56,9 +56,10 @@ export const formatNumber = (n?: number) =>
   n?.toLocaleString('en', { maximumFractionDigits: n < 1 ? 2 : n < 100 ? 1 : 0 }) ?? '–';
 export const count = (n: number, what: string) => `${formatNumber(n)} ${what}${n === 1 ? '' : 's'}`;
 
+/** size formats bytes in binary units, like the CLI and the configuration. */
 export function size(n?: number): [value: string, unit: string] {
-  const power = Math.min(4, Math.floor(Math.log10(n || 1) / 3));
-  return n === undefined ? ['–', ''] : [formatNumber(n / 1000 ** power), ['B', 'KB', 'MB', 'GB', 'TB'][power]!];
+  const power = Math.min(4, Math.floor(Math.log2(n || 1) / 10));
+  return n === undefined ? ['–', ''] : [formatNumber(n / 1024 ** power), ['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]!];
 }
 export const formatBytes = (n?: number) => size(n).join(' ');
 
