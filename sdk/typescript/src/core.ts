@@ -13,7 +13,7 @@ import { createTimers } from './timers.ts';
 
 export { codeExpired, codeSignedOut } from './connection.ts';
 export type { CoreOptions } from './context.ts';
-export type { PinStorage } from './encrypted-pins.ts';
+export { mustEncrypt, type PinStorage } from './encrypted-pins.ts';
 export * from './outbox-item.ts';
 export type { OutboxPolicy } from './outbox-queue.ts';
 export type { Person } from './people.ts';

@@ -28,11 +28,13 @@ const erasedUser = '(deleted)';
 /** isConversationId reports whether a value from the server can be a conversation's ID. */
 export const isConversationId = (id = 0) => Number.isSafeInteger(id) && id > 0;
 
+/** mustEncrypt reports whether a chat must be encrypted. Secret chats have negative IDs. */
+export const mustEncrypt = (stored: PinStorage, id = 0) => id < 0 || (id > 0 && stored.has(String(id)));
+
 export type Pins = ReturnType<typeof createPins>;
 
 export function createPins(stored: PinStorage) {
-  /** has reports whether a chat must be encrypted. Secret chats have negative IDs. */
-  const has = (id = 0) => id < 0 || (id > 0 && stored.has(String(id)));
+  const has = (id?: number) => mustEncrypt(stored, id);
 
   function addKeys(wanted: string[]) {
     const missing = wanted.filter((key) => !stored.has(key));

@@ -2,7 +2,7 @@
 // the server's events, and they are not cached with the other state.
 
 import { session } from '../api/session.ts';
-import type { PinStorage } from '@kith/sdk/core';
+import { mustEncrypt, type PinStorage } from '@kith/sdk/core';
 import { eraseStores } from '@kith/sdk/encryption/state';
 import { beforeErase, storageKey } from './persist.ts';
 
@@ -50,7 +50,7 @@ globalThis.addEventListener?.('storage', ({ key }) => {
   hasEngineStore();
 });
 
-export const isEncrypted = (id = 0) => id < 0 || (id > 0 && known.has(String(id)));
+export const isEncrypted = (id?: number) => mustEncrypt(pins, id);
 
 beforeErase.add(async () => {
   erased.abort();
