@@ -2,16 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { axe, accessibilityViolations } from './accessibility.test.mjs';
 import { listenOnFreePort } from './signin-services.mjs';
+import { Newcomer } from './newcomer.mjs';
+import { sampleImage } from './samples.mjs';
 import { Server } from './server.mjs';
 import { browserTest } from './browser-test.mjs';
 import { shared, until } from './fixture.mjs';
 
-function inConsole(testName, body) {
+function inConsole(testName, body, settings = []) {
   browserTest(testName, async () => {
     const [endpoint, port] = await listenOnFreePort();
     const hook = { url: `http://127.0.0.1:${port}`, status: 200, taken: [] };
@@ -23,6 +26,7 @@ function inConsole(testName, body) {
     });
     const server = await Server.start(
       'tenants.demo.policy.end_to_end_encryption=true',
+      ...settings,
       ...[
         `url=${hook.url}`,
         `secret=whsec_${'abcd'.repeat(8)}`,
@@ -105,20 +109,44 @@ inConsole(
   },
 );
 
-inConsole('the console removes the files of the largest account', async ({ page, server }) => {
-  await server.call(server.token('ann', 'phone'), 'EncryptedFiles.Begin', { bytes: 1 << 20 });
-  await server.call(server.token('eve', 'phone'), 'Files.Begin', { request_id: '1', bytes: 50 << 20 });
-  await page.follows('Files');
-  const eve = page.getByRole('row', { name: 'eve' });
-  await eve.waitFor();
-  await page.presses('Remove', eve);
-  await page.presses('Remove', page.getByRole('dialog'));
-  await eve.waitFor({ state: 'detached' });
-  await page.presses('Remove oldest');
-  await page.getByRole('textbox').fill('1');
-  await page.keyboard.press('Enter');
-  await page.sees('No encrypted files');
-});
+/** signUpAndSendPhoto creates an account with the sign-up form, and sends a photo to a new group. */
+async function signUpAndSendPhoto(server) {
+  const photo = join(server.dir, 'photo.jpg');
+  await writeFile(photo, (await sampleImage('dusk', 800, 500)).buffer);
+  const eve = await Newcomer.open('Eve', 'Chromium', server);
+  try {
+    await eve.visits();
+    await eve.signsUp('eve_fox');
+    await eve.presses(/^New chat/);
+    await eve.presses(/^Group or channel$/);
+    await eve.types(/^Name$/, 'Photos');
+    await eve.presses(/^Create$/);
+    await eve.sendsPhoto(photo);
+    await eve.sees(/^sent$/, '[role=log] .sr');
+  } finally {
+    await eve.close();
+  }
+}
+
+inConsole(
+  'the console removes the files of the largest account',
+  async ({ page, server }) => {
+    await server.call(server.token('ann', 'phone'), 'EncryptedFiles.Begin', { bytes: 1 << 10 });
+    await signUpAndSendPhoto(server);
+    const { user_id } = await server.call(server.token('ann', 'phone'), 'Profiles.Find', { username: 'eve_fox' });
+    await page.follows('Files');
+    const eve = page.getByRole('row', { name: user_id });
+    await eve.getByText(/ KiB$/).waitFor();
+    await page.presses('Remove', eve);
+    await page.presses('Remove', page.getByRole('dialog'));
+    await eve.waitFor({ state: 'detached' });
+    await page.presses('Remove oldest');
+    await page.getByRole('textbox').fill('1');
+    await page.keyboard.press('Enter');
+    await page.sees('No encrypted files');
+  },
+  ['tenants.demo.accounts=kith'],
+);
 
 inConsole('each page of the console has no barriers, and its curl works', async ({ page, says, talk }) => {
   await says('Good morning');
