@@ -16,6 +16,8 @@ var budgetExemptions = []string{
 	"POST users/batch/status", "POST metadata/user/get", "POST messages/chatrooms", "POST callbacks/storage/retry",
 	// These sign users in, or protect them.
 	"POST token", "PUT users/{user}/password", "POST users/{user}/blocks/users",
+	// This uses the command that also deletes attributes, and stores at most 2 KiB per user.
+	"PUT metadata/user/{user}",
 	// These moderate.
 	"POST users/{user}/deactivate", "POST messages/msg_recall", "POST messages/recall",
 	"PUT chatgroups/{id}", "POST chatgroups/{id}/announcement", "POST chatgroups/{id}/admin", "POST chatgroups/{id}/mute",
@@ -24,9 +26,9 @@ var budgetExemptions = []string{
 }
 
 // budgetDeletions lists the DELETE endpoints that must succeed for an app over its budget, in the order of the test's calls.
-// Two are refused, because their commands can also add data: "DELETE metadata/user/{user}" and "DELETE chatrooms/{id}/ban".
+// "DELETE chatrooms/{id}/ban" is refused, because it changes a setting and deletes nothing.
 var budgetDeletions = []string{
-	"DELETE users/{user}/contacts/users/{other}", "DELETE users/{user}/blocks/users/{other}",
+	"DELETE metadata/user/{user}", "DELETE users/{user}/contacts/users/{other}", "DELETE users/{user}/blocks/users/{other}",
 	"DELETE chatgroups/{id}/admin/{user}", "DELETE chatgroups/{id}/mute/{user}", "DELETE chatgroups/{id}/blocks/users/{user}",
 	"DELETE chatgroups/{id}/ban", "DELETE chatgroups/{id}/users/{user}", "DELETE chatgroups/{id}",
 	"DELETE chatrooms/{id}/admin/{user}", "DELETE chatrooms/{id}/mute/{user}", "DELETE chatrooms/{id}/blocks/users/{user}",
@@ -83,7 +85,6 @@ func TestBudget_CoversEveryEndpoint(t *testing.T) {
 	t.Parallel()
 	a, group, room := newBudgetApp(t)
 	a.rest("POST users/eve/deactivate", "").want(200, "")
-	a.rest("PUT metadata/user/cat", "sign=old").want(200, "")
 	mutedRoom := a.rest("POST chatrooms", shopChat).want(200, "").get("data.id")
 	a.rest("POST chatrooms/"+mutedRoom+"/ban", "").want(200, "")
 	a.exhaustBudget()
@@ -91,7 +92,6 @@ func TestBudget_CoversEveryEndpoint(t *testing.T) {
 	bodies := map[string]string{
 		"POST users":                       `{"username":"new","password":"123"}`,
 		"PUT users/{user}":                 `{"nickname":"New"}`,
-		"PUT metadata/user/{user}":         "sign=new",
 		"POST chatrooms/{id}/announcement": `{"announcement":"New"}`,
 		"POST chatgroups":                  shopChat,
 		"POST chatrooms":                   shopChat,
