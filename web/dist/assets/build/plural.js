@@ -1,0 +1,1 @@
+import{n as e}from"../rolldown-runtime-CNOWq4Kh.js";function t(e,t){let n=new Intl.PluralRules(e);return r=>(t[n.select(r)]??t.other).replace(`#`,r.toLocaleString(e))}var n,r;function i(){return(i=e((()=>{n=(e,n,r)=>t(`ru`,{one:e,few:n,many:r,other:n}),r=e=>t(`zh`,{other:e})})))()}export{n as i,i as n,t as r,r as t};

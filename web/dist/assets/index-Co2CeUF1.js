@@ -1,1 +1,0 @@
-import{t as e}from"./web-DiNwAn_j.js";e();
