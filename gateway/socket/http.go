@@ -90,13 +90,14 @@ type httpListener struct {
 	server  *Server
 }
 
-// maxBacklog limits the connections waiting for the HTTP server to accept them. No other limit covers
-// them, so their file descriptors come out of FileReserve.
-const maxBacklog = 256
+// maxBacklog limits the connections waiting for the HTTP server to accept them, which also count toward
+// MaxConnections. Behind a proxy, their clients are not known yet, so one client's burst must fit. The limit equals
+// Linux's default somaxconn, which bounds the burst that the event loops accept at once.
+const maxBacklog = 4096
 
 // maxBacklogPerAddress limits one IP address's share of the accept backlog, so that a connection flood
 // cannot lock out other clients.
-const maxBacklogPerAddress = maxBacklog / 4
+const maxBacklogPerAddress = 64
 
 func newHTTPListener(s *Server) *httpListener {
 	return &httpListener{

@@ -185,15 +185,19 @@ func TestHTTP_FullBacklogRefuses(t *testing.T) {
 
 func TestHTTP_BacklogIsLimitedPerAddress(t *testing.T) {
 	t.Parallel()
+	const burst = 4 * maxBacklogPerAddress
 	fx := newFixture(t, withHTTP, func(c *Config) {
 		c.addressOf = ratelimit.AddressOf
-		c.MaxPerAddress = 2 * maxBacklog
+		c.MaxPerAddress = 2 * burst
 	})
-	fx.flood(fx.server.Addr(HTTP), 1, maxBacklog, []byte("POST")) // The HTTP server has not started yet.
-	waitFor(t, "the end of the flood", func() bool { return fx.count("connections_total") == maxBacklog && fx.server.Connections() == 0 })
+	fx.flood(fx.server.Addr(HTTP), 1, burst, []byte("POST")) // The HTTP server has not started yet.
+	waitFor(t, "the end of the flood", func() bool { return fx.count("connections_total") == burst && fx.server.Connections() == 0 })
+	if got := len(fx.server.httpListener.backlog); got != maxBacklogPerAddress {
+		t.Errorf("one address has %d connections in the backlog, want %d", got, maxBacklogPerAddress)
+	}
 	r := fx.bare(fx.server.Addr(HTTP))
 	r.write([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"))
-	waitFor(t, "the next connection", func() bool { return fx.count("connections_total") == maxBacklog+1 && fx.server.Connections() == 0 })
+	waitFor(t, "the next connection", func() bool { return fx.count("connections_total") == burst+1 && fx.server.Connections() == 0 })
 	fx.serve()
 	if status := r.response(); status != 200 {
 		t.Errorf("status = %d, want 200", status)

@@ -38,7 +38,8 @@ func (l *loop) refusalFor(address netip.Prefix) (reason string) {
 	if s.unauthenticated.Load() >= int64(s.cfg.MaxUnauthenticated) {
 		l.evict(l.unauthenticated.Next()) // If this loop has nothing to evict, the limit is exceeded by one.
 	}
-	if s.open.Load() >= int64(s.cfg.MaxConnections) && !l.evict(l.unauthenticated.Next()) {
+	open := s.Connections() + len(s.httpListener.backlog)
+	if open >= s.cfg.MaxConnections && !l.evict(l.unauthenticated.Next()) {
 		return "all"
 	}
 	if !l.acquireSlot(address) {
