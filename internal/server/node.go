@@ -265,19 +265,25 @@ func (n *Node) openHost(clockRight bool) error {
 	})
 }
 
-// headroom implements host.Config.Headroom. It keeps half of storage.min_free_bytes for light use. That puts the
-// limit between the free space at which uploads stop, and the one at which messages do. Apps stop earlier, so that their rows
-// cannot stop other tenants' uploads.
+// headroom implements host.Config.Headroom.
 func (n *Node) headroom(isApp bool) int64 {
 	free := n.DB.FreeBytes()
 	if free == 0 && !n.DB.Low() { // The file system does not report its free space.
 		return math.MaxInt64
 	}
-	reserved := n.Config.Storage.MinFreeBytes * 3 / 2
+	return headroomOf(int64(min(free, math.MaxInt64)), n.Config.Storage.MinFreeBytes, isApp)
+}
+
+// headroomOf returns the free space on which a tenant's write budget depends. Uploads stop at twice minFree, and
+// messages at minFree. The operator's tenants can write until halfway between the two.
+//
+// An app gets a quarter of the space that uploads can still use. Its rows then cannot stop other tenants' uploads,
+// and their uploads cannot stop its messages, because the shares for files leave a reserve.
+func headroomOf(free, minFree int64, isApp bool) int64 {
 	if isApp {
-		reserved *= 2
+		return (free - 2*minFree) / 4
 	}
-	return int64(min(free, math.MaxInt64)) - reserved
+	return free - minFree*3/2
 }
 
 // commitDelay is too short to notice in a read receipt or a typing indicator. See host.Config.CommitDelay.
