@@ -219,7 +219,8 @@ func (a *Activation) step(call *entity.Call, env *entity.Env, now time.Duration)
 	c := a.core
 	own, told := c.budgets.exhausted(call, now)
 	if own {
-		return entity.Outcome{Err: c.overloaded(errProcessingTimeExceeded).Err, Version: a.memory.Version()}
+		err := limitError(errProcessingTimeExceeded, isClientRequest(call))
+		return entity.Outcome{Err: c.overloaded(err).Err, Version: a.memory.Version()}
 	}
 	env.Backlogged = told || c.outbox.backlogged(call)
 	if a.budget != nil {

@@ -76,7 +76,7 @@ func (a *admissionControl) admit(j *Job, queued int64) *entity.Error {
 	slot, err := a.slots.Take(limiter.PartyOf(j.call.Caller), 1)
 	if err != nil {
 		a.overflowed.Store(true)
-		return queueError(entity.Public(err), isClientRequest(j.call))
+		return limitError(entity.Public(err), isClientRequest(j.call))
 	}
 	j.slot = &slot
 	return nil
@@ -87,10 +87,10 @@ func isClientRequest(c *entity.Call) bool {
 	return !c.Method.Internal && (isBudgeted(c) || c.Caller.IsAnonymous())
 }
 
-// queueError returns the error for work that a queue has rejected. Only a client learns that it has exceeded its
+// limitError returns the error for work that a limit has rejected. Only a client learns that it has exceeded its
 // share, because the server retries its own work only after an Overloaded error.
-func queueError(err *entity.Error, forClient bool) *entity.Error {
-	if err == limiter.ErrShareExceeded && !forClient {
+func limitError(err *entity.Error, forClient bool) *entity.Error {
+	if err.Code == entity.Exhausted && !forClient {
 		return entity.ErrServerOverloaded
 	}
 	return err

@@ -13,7 +13,7 @@ var (
 		"the server's disk is nearly full; you can only read and delete until space is freed")
 	errEntityBusy = entity.DefineError(entity.Overloaded, "entity_busy",
 		"this chat or account is receiving too many requests; try again in a moment")
-	errProcessingTimeExceeded = entity.DefineError(entity.Overloaded, "processing_time_exceeded",
+	errProcessingTimeExceeded = entity.DefineError(entity.Exhausted, "processing_time_exceeded",
 		"your recent requests used too much processing time; try again later")
 	errDailyStorageLimit = entity.DefineError(entity.TooLarge, "daily_storage_limit",
 		"you have reached your daily storage limit; try again tomorrow")

@@ -19,7 +19,7 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 			refusal = entity.ErrServerOverloaded
 		}
 		if refusal != nil {
-			done(entity.Result{Err: queueError(refusal, isClientRequest(call))})
+			done(entity.Result{Err: limitError(refusal, isClientRequest(call))})
 			return
 		}
 		read := r.beginRead(r.reader(call.To))

@@ -87,7 +87,7 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 	}
 	q.slot = l.slots.EmptyLease(limiter.PartyOf(who))
 	if err := q.slot.Resize(1); err != nil {
-		return queueError(entity.Public(err), why == forQueries)
+		return limitError(entity.Public(err), why == forQueries)
 	}
 	if l.turns <= l.waiting {
 		if !turn() {

@@ -138,7 +138,7 @@ func TestQueue_CanceledWaiterLeaves(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := q.Acquire(ctx, Party{Tenant: 2}); err != entity.ErrServerOverloaded {
+	if _, err := q.Acquire(ctx, Party{Tenant: 1, Account: 2}); err != entity.ErrServerOverloaded {
 		t.Errorf("Acquire = %v, want %v", err, entity.ErrServerOverloaded)
 	}
 	if _, err := q.Acquire(ctx, Party{Tenant: 1}); err != ErrShareExceeded {

@@ -88,7 +88,7 @@ func (q *Queue) Acquire(ctx context.Context, party Party) (release func(), err e
 func (q *Queue) timeoutError(c *call) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(c.keys) > 0 && q.positions[c.keys[0]] != nil {
+	if len(c.keys) > 0 && q.positions[c.keys[len(c.keys)-1]] != nil {
 		return cmp.Or(q.calls.cfg.ErrShare, ErrShareExceeded)
 	}
 	return cmp.Or(q.calls.cfg.ErrFull, entity.ErrServerOverloaded)

@@ -67,7 +67,9 @@ func newHashPool(limits *limiter.Limiter) *hashPool {
 // hash waits for a core, and calls compute. The request is charged to its caller if it has one, or else to userID if that
 // is not empty, or else to its network.
 func (rq *request) hash(userID string, compute func() error) error {
-	release, err := rq.hashPool.queue.Acquire(rq.ctx, rq.hashingParty(userID))
+	ctx, cancel := context.WithTimeout(rq.ctx, rq.timeout*7/8) // Leave time to hash the password and store the result.
+	defer cancel()
+	release, err := rq.hashPool.queue.Acquire(ctx, rq.hashingParty(userID))
 	if err != nil {
 		return err
 	}
