@@ -37,12 +37,18 @@ func UserOf(c entity.Caller) User {
 // commandBit and searchBit are set in User.Number to select a user's command or search bucket.
 const commandBit, searchBit = 1 << 61, 1 << 60
 
+// essentialBit selects the bucket for a user's deletions, exports and reports.
+const essentialBit = 1 << 58
+
 // ForMethod returns the key that calls to m are charged to. m may be nil. Commands have a separate bucket,
 // so that reads triggered by other users' activity cannot prevent the user from sending, leaving or
-// blocking. Searches also have a separate bucket, so that they cannot starve other reads.
+// blocking. Searches also have a separate bucket, so that they cannot starve other reads. So do essential
+// commands, which must work for a user who sends too many messages.
 func (u User) ForMethod(m *entity.Method) User {
 	switch {
 	case m == nil || u.Number&keyBit != 0:
+	case !m.ReadOnly() && m.IsEssential() && !m.Deferrable && !m.Urgent: // Urgent commands have DeviceOf.
+		u.Number |= essentialBit
 	case !m.ReadOnly():
 		u.Number |= commandBit
 	case m.Searches:

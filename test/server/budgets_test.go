@@ -185,3 +185,16 @@ func TestBudget_RefundsRestOfCanceledUpload(t *testing.T) {
 	ann.call("Files.Delete", `{"ref":%q}`, ann.upload(randomBytes(2<<20), ""))
 	ann.request("POST", "/v1/uploads", nil, "Upload-Length", "1").Want(t, 413, "your daily upload limit")
 }
+
+func TestRateLimit_LeavesExportAndDeletion(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.requests_per_minute=1", "tenants.demo.policy.request_burst=10")
+	ann := s.clientFor(t, "ann")
+	ref := ann.call("Files.Begin", `{"bytes":100}`).Field("ref")
+	for range 10 {
+		ann.tryCall("Profiles.Change", `{"first_name":"Ann"}`)
+	}
+	ann.tryCall("Profiles.Change", `{"first_name":"Ann"}`).Want(t, 429, "")
+	ann.call("Files.Delete", `{"ref":%q}`, ref)
+	ann.call("Accounts.Export", `{"request_id":"export"}`)
+}
