@@ -7,10 +7,11 @@ import (
 	"testing"
 )
 
-// classRulePattern finds a rule for a class wherever it stands.
+// classRulePattern matches a rule whose selector is one class, including inside a media query.
 var classRulePattern = regexp.MustCompile(`(?m)(?:^|[{}])\s*\.([\w-]+)(?::\S+)? \{`)
 
-// A stylesheet is loaded with its screen, and stays. So a name that two have breaks one screen only after the other was open.
+// A stylesheet is loaded with its screen, and is never unloaded. A class in two stylesheets would therefore break a
+// screen only after the user has opened the other screen.
 func TestStyles_ClassNamesAreUnique(t *testing.T) {
 	sheets, err := filepath.Glob("src/*/*/*.css")
 	if len(sheets) == 0 {

@@ -200,7 +200,7 @@ func TestStream_BadFrames(t *testing.T) {
 	overlong := []byte{0x80, 0}
 	for name, c := range map[string]struct {
 		bytes         []byte
-		before, after uint32 // the codes before connecting and after
+		before, after uint32 // close codes before and after the connect command
 	}{
 		"1 MiB and 1":             {tooLarge, 4500, 4500},
 		"the largest varint":      {binary.AppendUvarint(nil, 1<<64-1), 4500, 4500},

@@ -140,7 +140,7 @@ func (p *person) messages(t testing.TB, conversation uint64) []event {
 	return sent
 }
 
-// same compares events and reports the differences.
+// same compares events and reports the first difference.
 func same(t testing.TB, what string, got, want []event) {
 	t.Helper()
 	for i := range min(len(got), len(want)) {
