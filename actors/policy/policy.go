@@ -15,6 +15,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path"
 	"reflect"
 	"runtime"
 	"slices"
@@ -153,6 +154,7 @@ type Key struct {
 	ServerSet bool   // see Setting.ServerSet
 
 	number                           uint16
+	sortKey                          string // orders the result of Keys
 	premium                          bool
 	kind                             any // the zero value of its type
 	minValue, maxValue, defaultValue int64
@@ -277,7 +279,7 @@ func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name strin
 	k := &Key{
 		Name: name, Unit: s.Unit, About: s.About, Owner: owner, ServerSet: s.ServerSet, premium: s.Premium,
 		number: uint16(len(*keys)), kind: *new(T), minValue: toNumber(s.Min), maxValue: toNumber(s.Max), defaultValue: toNumber(defaultValue),
-		profiles: map[string]int64{}, promised: map[string][2]int64{},
+		profiles: map[string]int64{}, promised: map[string][2]int64{}, sortKey: withoutArea(owner),
 	}
 	for profile, r := range s.Promised {
 		k.promised[profile] = [2]int64{toNumber(r[0]), toNumber(r[1])}
@@ -293,9 +295,20 @@ func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name strin
 }
 
 // Keys returns the keys of all packages, grouped by package, in the order of their
-// declarations.
+// declarations. Nodes compare a hash of the values in this order, so it does not depend on a feature's area.
 func Keys() []*Key {
-	return slices.SortedStableFunc(slices.Values(allKeys), func(a, b *Key) int { return cmp.Compare(a.Owner, b.Owner) })
+	return slices.SortedStableFunc(slices.Values(allKeys), func(a, b *Key) int {
+		return cmp.Compare(a.sortKey, b.sortKey)
+	})
+}
+
+// withoutArea returns "actors/feature/pins" for "actors/feature/messaging/pins". Other packages have no area.
+func withoutArea(pkg string) string {
+	const features = "actors/feature/"
+	if strings.HasPrefix(pkg, features) {
+		return features + path.Base(pkg)
+	}
+	return pkg
 }
 
 // KeyOf returns the named key, or nil.
