@@ -47,7 +47,7 @@ const essentialBit = 1 << 58
 func (u User) ForMethod(m *entity.Method) User {
 	switch {
 	case m == nil || u.Number&keyBit != 0:
-	case !m.ReadOnly() && m.IsEssential() && !m.Deferrable && !m.Urgent: // Urgent commands have DeviceOf.
+	case usesEssentialBucket(m):
 		u.Number |= essentialBit
 	case !m.ReadOnly():
 		u.Number |= commandBit
@@ -55,6 +55,12 @@ func (u User) ForMethod(m *entity.Method) User {
 		u.Number |= searchBit
 	}
 	return u
+}
+
+// usesEssentialBucket reports whether m is a client's command that deletes, exports or reports. Receipts are too
+// frequent for that bucket, and urgent commands can fall back to DeviceOf.
+func usesEssentialBucket(m *entity.Method) bool {
+	return m.IsEssential() && !m.ReadOnly() && !m.Internal && !m.Deferrable && !m.Urgent
 }
 
 // DeviceOf returns a per-device key, used for urgent requests. It sets the highest bit, so it cannot
