@@ -284,7 +284,7 @@ func TestDialogs_QueriesBatchManyAuthors(t *testing.T) {
 		&pb.ReadPassagesRequest{ConversationId: tribe},
 		&pb.ReadPassagesRequest{ConversationId: tribe, Seqs: posts},
 		&pb.ReadPassagesRequest{ConversationId: tribe, Comments: true},
-		&pb.SearchMessagesRequest{Filter: &pb.SearchFilter{Words: "whihc rehearsal"}},
+		&pb.SearchMessagesRequest{Filter: &pb.SearchFilter{Words: "whihc rehearsal"}}, //nolint:misspell // A deliberate typo.
 		&pb.SearchWithinRequest{ConversationId: tribe, Filter: &pb.SearchFilter{Words: "which"}},
 		&pb.SearchMembersRequest{ConversationId: group, Words: "singer"},
 		&pb.SearchNamesRequest{Words: "altos"},

@@ -88,8 +88,8 @@ func TestSearch_WordMatching(t *testing.T) {
 		{typed: "123456", input: "123457", fuzzy: true},
 		{typed: "an", input: "another"},
 		{typed: strings.Repeat("a", 70), input: strings.Repeat("a", 90), want: strings.Repeat("a", 90)},
-		{typed: "recieve", input: "receive"},
-		{typed: "recieve", input: "receive", fuzzy: true, want: "receive"},
+		{typed: "recieve", input: "receive"},                               //nolint:misspell // A deliberate typo.
+		{typed: "recieve", input: "receive", fuzzy: true, want: "receive"}, //nolint:misspell // A deliberate typo.
 		{typed: "малоко", input: "молоко", fuzzy: true, want: "молоко"},
 		{typed: "harbor", input: "harbour harbo harbors", fuzzy: true, want: "harbour|harbo|harbors"},
 		{typed: "пилот", input: "милот", fuzzy: true},
