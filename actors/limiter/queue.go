@@ -60,7 +60,7 @@ func (q *Queue) Do(ctx context.Context, party Party, f func() error) error {
 }
 
 // Acquire waits for a worker. It fails at once like Pool.Take if the party has too many calls. If ctx ends first,
-// it returns Config.ErrShare to a party with other calls in the queue, and Config.ErrFull to any other.
+// it returns Config.ErrShare if the party or its developer has other calls in the queue, and else Config.ErrFull.
 // Call release to free the worker; further calls do nothing.
 func (q *Queue) Acquire(ctx context.Context, party Party) (release func(), err error) {
 	lease, err := q.calls.Take(party, 1)
@@ -88,8 +88,11 @@ func (q *Queue) Acquire(ctx context.Context, party Party) (release func(), err e
 func (q *Queue) timeoutError(c *call) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(c.keys) > 0 && q.positions[c.keys[len(c.keys)-1]] != nil {
-		return cmp.Or(q.calls.cfg.ErrShare, ErrShareExceeded)
+	for i, k := range c.keys {
+		isResponsible := k.level == levelDeveloper || i == len(c.keys)-1
+		if isResponsible && q.positions[k] != nil {
+			return cmp.Or(q.calls.cfg.ErrShare, ErrShareExceeded)
+		}
 	}
 	return cmp.Or(q.calls.cfg.ErrFull, entity.ErrServerOverloaded)
 }
