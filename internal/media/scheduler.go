@@ -78,6 +78,9 @@ type claim struct {
 	n  int64
 }
 
+// errPreempted stops a slow or large file to make room for other files.
+var errPreempted = fmt.Errorf("%w: %w", ErrBusy, limiter.ErrShareExceeded)
+
 type partyKey struct{}
 
 // WithParty returns a context that makes a Cleaner charge its work to party. A party with too many waiting files gets
@@ -184,12 +187,12 @@ func (l *lease) yield(ctx context.Context) error {
 	switch costly := l.cleaner.costly; {
 	case l.noTimeLimit:
 	case l.large && l.cleaner.waitingForMemory.Load() > 0 && (l.worked > usualWork || !l.cleaner.mayHoldUp()): // Free the memory for waiting photos.
-		return ErrBusy
+		return errPreempted
 	case l.worked <= usualWork, l.claims[0].of == costly:
 	case costly.TryAcquire(1): // Do not block while holding memory.
 		l.claims = append([]claim{{costly, 1}}, l.claims...)
 	default:
-		return ErrBusy
+		return errPreempted
 	}
 	last := len(l.claims) - 1
 	l.releaseCore()
