@@ -1,4 +1,4 @@
-# `make lint` applies this configuration to every Go module of the repository.
+# This configuration applies to every Go module of the repository.
 version: "2"
 
 linters:

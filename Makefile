@@ -56,7 +56,7 @@ sdk-typescript: ## pack the TypeScript SDK as bin/kith-sdk.tgz
 check: lint check-generated ## run the linters and check the generated code
 
 lint: ## run golangci-lint
-	@$(SCRIPTS)/lint
+	@$(SCRIPTS)/lint . internal/tools sdk/go test/clients
 
 check-generated: ## fail if generated code is out of date
 	cd internal/tools && go run ./generate -root ../.. -check
