@@ -20,6 +20,9 @@ linters:
       # Tests may import their helpers with a dot.
       - path: _test\.go
         text: ST1001
+      # Mosquitto is an MQTT broker.
+      - linters: [misspell]
+        text: mosquitto
 
 formatters:
   enable:
