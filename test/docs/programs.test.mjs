@@ -37,7 +37,7 @@ const languages = {
   },
   async go(reader, snippets) {
     for (const [i, { code }] of snippets.entries())
-      await reader.adds(`call${i}.rail-link`, code.replace('func main', `func call${i}`));
+      await reader.adds(`call${i}.go`, code.replace('func main', `func call${i}`));
     const calls = snippets.map(
       ({ token }, i) => `os.Setenv("KITH_TOKEN", "${token}"); call${i}(); os.Stdout.WriteString("\\n")\n`,
     );
