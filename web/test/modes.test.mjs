@@ -227,12 +227,13 @@ browserTest('what was written under a timer is not sent without it, unless its a
 });
 
 browserTest(
-  'a timer is remembered without a network, and one that ends while somebody writes is noticed',
+  'the disappearing messages timer is cached, and a message fails if the timer ended while it was written',
   async (fixture) => {
     const { ann, bob, talk } = await fixture.chat();
     const banner = ann.page.getByText('New messages disappear');
+    const lastText = async () => (await bob.dialog(talk)).state.last?.body.content.text.text;
     await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
-    await until(true, async () => (await ann.storedData()).includes('86400'));
+    await until(true, async () => (await ann.storedData()).includes('[86400,86400]'));
     await ann.context.routeWebSocket(/websocket/, (socket) => {
       // Make requests for the timer fail, so that the page must use its cache.
       const server = socket.connectToServer();
@@ -241,6 +242,7 @@ browserTest(
     await ann.page.reload();
     await banner.waitFor();
     await ann.writes('This one goes');
+    await until('This one goes', lastText); // The page is now connected, and its outbox is empty.
     await ann.log.getByText('disappearing message').waitFor({ state: 'attached' });
     await ann.field.fill('My PIN is 1234');
     await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
@@ -250,7 +252,7 @@ browserTest(
     await ann.page.getByText('extended or turned off').waitFor();
     await fixture.screenshot(ann, 'timer-ended');
     await ann.writes('Never mind');
-    await until('Never mind', async () => (await bob.dialog(talk)).state.last.body.content.text.text);
+    await until('Never mind', lastText);
   },
 );
 
