@@ -66,6 +66,8 @@ func askPreSend(tx *entity.Tx, contents []*pb.Content, seq uint64) ([]*pb.Conten
 	}
 	resp, err := entity.Ask[*pb.PreSendResponse](tx, req)
 	switch {
+	case err != nil && entity.Public(err).Code == entity.Exhausted && !tx.IsTell():
+		return nil, err
 	case err != nil || resp.Busy:
 		return nil, ErrMessageCheckOverloaded
 	case resp.Failed:

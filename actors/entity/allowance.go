@@ -39,7 +39,7 @@ func (m *Method) IsEssential() bool {
 
 // ChargeUpload counts bytes that will be stored outside the rows against the account's daily upload
 // budget. It returns a TooLarge error if they do not fit that budget or the tenant's.
-// A negative size refunds an earlier charge. Nothing is charged if the Step fails.
+// Nothing is charged if the Step fails.
 func (tx *Tx) ChargeUpload(bytes int64) error {
 	if a := tx.allowance; a.UploadErr != nil && tx.uploadBytes+bytes > a.UploadBytes {
 		return a.UploadErr
@@ -47,6 +47,9 @@ func (tx *Tx) ChargeUpload(bytes int64) error {
 	tx.uploadBytes += bytes
 	return nil
 }
+
+// RefundUpload returns bytes that ChargeUpload has counted to the daily upload budget. Call it on the uploader's entity.
+func (tx *Tx) RefundUpload(bytes int64) { tx.uploadBytes -= bytes }
 
 // ReleaseBudget returns what this entity's user has stored today to the tenant's daily budgets. The user's own
 // budgets stay spent. Users must not be able to cause it, because most of their rows remain on the disk.

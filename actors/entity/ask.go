@@ -69,7 +69,7 @@ func (tx *Tx) Reserve(req Message) error {
 		return err
 	}
 	if tx.backlogged {
-		return errTooManyPendingJobs
+		return ErrTooManyPendingJobs
 	}
 	call, refusal := tx.reg.NewInternalCall(Caller{Tenant: tx.ref.Tenant, Number: tx.ref.ID}, req)
 	if refusal != nil {

@@ -45,7 +45,7 @@ var (
 		"{method} requires a server key, without the Kith-User header")
 	errHTTPOnly = DefineError(Unsupported, "http_only",
 		"{method} is available only over HTTP")
-	errTooManyPendingJobs = DefineError(Overloaded, "too_many_pending_jobs",
+	ErrTooManyPendingJobs = DefineError(Exhausted, "too_many_pending_jobs",
 		"your earlier requests are still being processed; try again in a moment")
 	errAssistantHasNoAccount = DefineError(NotFound, "assistant_has_no_account",
 		"this user id belongs to an assistant, and assistants have no account")

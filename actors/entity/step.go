@@ -154,7 +154,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 		return Outcome{Err: err}
 	}
 	if env.Backlogged && len(tx.tells) > 0 {
-		return Outcome{Err: errTooManyPendingJobs}
+		return Outcome{Err: ErrTooManyPendingJobs}
 	}
 	if tx.dropped > 0 && tx.dropped == tx.head.Seq {
 		panic("entity: a command dropped the last event of its log")

@@ -229,7 +229,11 @@ func (a *Activation) step(call *entity.Call, env *entity.Env, now time.Duration)
 			env.Allowance.MessageErr = errTenantMessageQuota
 		}
 	}
-	return a.memory.Step(c.Registry, call, *env)
+	out := a.memory.Step(c.Registry, call, *env)
+	if out.Err == entity.ErrTooManyPendingJobs || out.Err == limiter.ErrShareExceeded {
+		out.Err = limitError(out.Err, isClientRequest(call))
+	}
+	return out
 }
 
 // openView opens the durable view for one Step.

@@ -205,7 +205,6 @@ func (b *dailyBudget) allowance(c *entity.Call, now time.Time) (a entity.Allowan
 	defer b.mu.Unlock()
 	account := b.accounts[c.Caller.Account()]
 	a.UploadBytes, a.UploadErr = b.remaining(resourceUploads, c, account)
-	a.UploadBytes = max(0, a.UploadBytes) // A refund must always fit.
 	if exceedsMessageShare(c, account.messages, b.policy) {
 		a.MessageErr = errDailyMessageLimit
 	}
@@ -247,6 +246,9 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 		return
 	}
 	if !isBudgeted(c) {
+		if out.UploadBytes < 0 { // Encrypted uploads are canceled anonymously.
+			b.refundUpload(c.To.ID, -out.UploadBytes, now)
+		}
 		if j.call == nil {
 			b.chargeBackground(out.Writes, now)
 		} else if out.Usage.ReceivedBytes > 0 { // The server reports the progress of encrypted files.
@@ -291,6 +293,16 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 	b.accounts[c.Caller.Account()] = account
 	if len(b.accounts) > maxTrackedAccounts {
 		b.evictSmallAccounts()
+	}
+}
+
+// refundUpload returns bytes to a user's upload budget.
+func (b *dailyBudget) refundUpload(user uint64, bytes int64, now time.Time) {
+	b.lock(now)
+	defer b.mu.Unlock()
+	if account, ok := b.accounts[user]; ok {
+		account.used[resourceUploads] = max(account.byBots[resourceUploads], account.used[resourceUploads]-bytes)
+		b.accounts[user] = account
 	}
 }
 

@@ -121,7 +121,7 @@ func TestBackpressure_RefusesCallerWithBacklog(t *testing.T) {
 		stuck := n.turns
 		n.turns = nil
 		refused := func(call *entity.Call) (is bool) {
-			n.Submit(call, func(r entity.Result) { is = r.Err != nil && r.Err.Code == entity.Overloaded })
+			n.Submit(call, func(r entity.Result) { is = r.Err == entity.ErrTooManyPendingJobs })
 			n.run()
 			n.commit()
 			return is

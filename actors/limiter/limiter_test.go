@@ -150,6 +150,18 @@ func TestQueue_CanceledWaiterLeaves(t *testing.T) {
 	}
 }
 
+func TestQueue_TimeoutBlamesDeveloperWithBacklog(t *testing.T) {
+	q := New(cloud).NewQueue(Config{Capacity: 1024}, 1)
+	if _, err := q.Acquire(t.Context(), Party{Tenant: 11, Account: 1}); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := q.Acquire(ctx, Party{Tenant: 12, Account: 2}); err != ErrShareExceeded {
+		t.Errorf("Acquire behind another app of the developer = %v, want %v", err, ErrShareExceeded)
+	}
+}
+
 func TestQueue_KeepsWorkersForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := New(cloud).NewQueue(Config{Capacity: 1024}, 16)

@@ -276,6 +276,7 @@ func (x *AdmitEncryptedFileRequest) GetDeleteToken() string {
 type ReleaseEncryptedFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	MissingBytes  uint64                 `protobuf:"varint,2,opt,name=missing_bytes,json=missingBytes,proto3" json:"missing_bytes,omitempty"` // The part of the file that was never uploaded.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -315,6 +316,13 @@ func (x *ReleaseEncryptedFileRequest) GetId() string {
 		return x.Id
 	}
 	return ""
+}
+
+func (x *ReleaseEncryptedFileRequest) GetMissingBytes() uint64 {
+	if x != nil {
+		return x.MissingBytes
+	}
+	return 0
 }
 
 // In the internal requests, `shard` is BlobIndexShard(id).
@@ -1092,9 +1100,10 @@ const file_actors_feature_messaging_files_encrypted_files_proto_rawDesc = "" +
 	"\x19AdmitEncryptedFileRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12!\n" +
-	"\fdelete_token\x18\x03 \x01(\tR\vdeleteToken\"-\n" +
+	"\fdelete_token\x18\x03 \x01(\tR\vdeleteToken\"R\n" +
 	"\x1bReleaseEncryptedFileRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\x97\x01\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12#\n" +
+	"\rmissing_bytes\x18\x02 \x01(\x04R\fmissingBytes\"\x97\x01\n" +
 	"\x1aCreateEncryptedFileRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +

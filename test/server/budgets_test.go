@@ -186,6 +186,19 @@ func TestBudget_RefundsRestOfCanceledUpload(t *testing.T) {
 	ann.request("POST", "/v1/uploads", nil, "Upload-Length", "1").Want(t, 413, "your daily upload limit")
 }
 
+func TestBudget_RefundsRestOfCanceledEncryptedUpload(t *testing.T) {
+	t.Parallel()
+	skipBeforeMidnight(t)
+	ann := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_upload_bytes=3MiB").clientFor(t, "ann")
+	file := ann.beginEncrypted(3 << 20)
+	ann.patchEncrypted(file, 0, randomBytes(1<<20)).Want(t, 204, "")
+	ann.call("EncryptedFiles.Delete", `{"id":%q,"delete_token":%q}`, file.id, file.token)
+	servertest.Eventually(t, "the rest is refunded", func() bool {
+		return ann.tryCall("EncryptedFiles.Begin", `{"bytes":%d}`, 2<<20).StatusCode == 200
+	})
+	ann.tryCall("EncryptedFiles.Begin", `{"bytes":1}`).Want(t, 413, "your daily upload limit")
+}
+
 func TestRateLimit_LeavesExportAndDeletion(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.requests_per_minute=1", "tenants.demo.policy.request_burst=10")

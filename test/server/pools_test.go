@@ -83,8 +83,7 @@ func (u poolUse) wantRejected(t *testing.T, pool *limiter.Pool, payer limiter.Pa
 	if err == nil && u.await == nil {
 		t.Errorf("%s: a request beyond the caller's share succeeded", name)
 	}
-	// A message check runs inside a Step, which must fail as overloaded so that a tell or a timer retries it.
-	if err != nil && strings.HasPrefix(err.Error(), "status 5") && name != "message_checks" {
+	if err != nil && strings.HasPrefix(err.Error(), "status 5") {
 		t.Errorf("%s: a request beyond the caller's share got %v, want status 429", name, err)
 	}
 }

@@ -55,7 +55,7 @@ func (s *Service) admit(who entity.Caller, bytes uint64) error {
 		return err
 	}
 	c.quotaUsed += int64(bytes)
-	return s.requireShare(c, bytes)
+	return s.requireShareOf(room, c, bytes)
 }
 
 // requireShare returns ErrDiskFull if the disk has no room for more bytes, and feature.ErrShareExceeded if the room is
@@ -65,6 +65,11 @@ func (s *Service) requireShare(c diskUser, more uint64) error {
 	if err != nil {
 		return s.recordStoreResult(err)
 	}
+	return s.requireShareOf(room, c, more)
+}
+
+// requireShareOf is like requireShare, for a disk that has the given room.
+func (s *Service) requireShareOf(room uint64, c diskUser, more uint64) error {
 	if !fits(c, s.heldBy(c), int64(room), int64(more)) {
 		return s.metrics.problem(overShare, feature.ErrShareExceeded.WithRetryAfter(feature.RetryAfter))
 	}

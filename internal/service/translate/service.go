@@ -93,7 +93,7 @@ type tenant struct {
 type provider struct {
 	name    string
 	timeout time.Duration
-	slots   chan struct{}
+	slots   *limiter.Queue
 	down    atomic.Bool
 }
 
@@ -132,10 +132,11 @@ func (s *Service) LoadKeys(t *tenancy.Tenant) error {
 }
 
 func (t Tenant) open() (_ *tenant, err error) {
+	queue := limiter.Config{Capacity: maxTenantRequests, PerAccount: maxOwn}
 	opened := &tenant{
-		Tenant: t, requests: limiter.NewTenantPool(limiter.Config{Capacity: maxTenantRequests, PerAccount: maxOwn}),
-		translating:  provider{name: "translation", timeout: t.Translator.timeout(), slots: make(chan struct{}, maxTranslating)},
-		transcribing: provider{name: "transcription", timeout: cmp.Or(t.Transcriber.Timeout, modelTimeout), slots: make(chan struct{}, maxTranscribing)},
+		Tenant: t, requests: limiter.NewTenantPool(queue),
+		translating:  provider{name: "translation", timeout: t.Translator.timeout(), slots: limiter.NewTenantQueue(queue, maxTranslating)},
+		transcribing: provider{name: "transcription", timeout: cmp.Or(t.Transcriber.Timeout, modelTimeout), slots: limiter.NewTenantQueue(queue, maxTranscribing)},
 	}
 	if t.Translator.URL != "" {
 		if opened.translator, err = t.Translator.open(); err != nil {
@@ -286,13 +287,13 @@ func (e refundableError) Unwrap() error { return e.error }
 // acquireSlot waits up to slotTimeout for a free slot at provider o. The caller must call end to release
 // it.
 func (v *request) acquireSlot(o *provider) (end func(), err error) {
-	select {
-	case o.slots <- struct{}{}:
-		return func() { <-o.slots }, nil
-	case <-time.After(slotTimeout):
-	case <-v.ctx.Done():
+	ctx, cancel := context.WithTimeout(v.ctx, slotTimeout)
+	defer cancel()
+	end, err = o.slots.Acquire(ctx, limiter.PartyOf(v.caller))
+	if err != nil {
+		return nil, refundableError{errTranslationServiceBusy.With(o.name)}
 	}
-	return nil, refundableError{errTranslationServiceBusy.With(o.name)}
+	return end, nil
 }
 
 // callProvider runs do with the provider's timeout. Users get only a generic error; the cause is logged

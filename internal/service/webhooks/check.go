@@ -62,9 +62,12 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	slot, err := w.checks.Take(limiter.Party{Tenant: q.To.Tenant, Account: q.Caller.Account()}, 1)
 	if err != nil || w.stopped || isCallback && w.node == nil {
 		slot.Release()
-		if isCallback {
+		switch {
+		case errors.Is(err, limiter.ErrShareExceeded):
+			q.Answer(nil, limiter.ErrShareExceeded)
+		case isCallback:
 			q.Answer(&pb.PreSendResponse{Busy: true}, nil)
-		} else {
+		default:
 			q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
 		}
 		go done() // The goroutine exits when done returns.

@@ -114,8 +114,8 @@ func TestCheck_BurstLeavesCapacity(t *testing.T) {
 		_, _ = fx.checks.Take(limiter.PartyOf(entity.UserCaller(1, "ann", "")), 1)
 	}
 	for user, want := range map[string]bool{"ann": true, "bob": false} {
-		if resp, _ := wait(t, fx.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {
-			t.Errorf("for %s the server is busy: %t, want %t", user, !want, want)
+		if err := wait(t, fx.beginCheck(user, "hello")).Err; (err == limiter.ErrShareExceeded) != want {
+			t.Errorf("%s got the error %v; want the share to be exceeded: %t", user, err, want)
 		}
 	}
 }

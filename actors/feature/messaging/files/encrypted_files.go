@@ -50,6 +50,7 @@ func admitEncrypted(tx *entity.Tx, req *pb.AdmitEncryptedFileRequest) (*pb.Creat
 func releaseEncrypted(tx *entity.Tx, req *pb.ReleaseEncryptedFileRequest) (*pb.DeleteEncryptedFileResponse, error) {
 	key := pb.OwnEncryptedFileKey{Id: req.Id}
 	if f, ok := user.EncryptedFiles.Get(tx, key); ok {
+		refundUpload(tx, f.Bytes, f.Bytes-req.MissingBytes)
 		forgetEncrypted(tx, key, f)
 	}
 	return &pb.DeleteEncryptedFileResponse{}, nil
@@ -248,6 +249,6 @@ func dropEncrypted(tx *entity.Tx, id string, f *pb.EncryptedFile) {
 	countEncrypted(tx, f, nil)
 	discardObject(tx, cmp.Or(f.Object, id))
 	if f.Uploader != 0 {
-		tx.Tell(userOf(tx, f.Uploader), &pb.ReleaseEncryptedFileRequest{Id: id})
+		tx.Tell(userOf(tx, f.Uploader), &pb.ReleaseEncryptedFileRequest{Id: id, MissingBytes: f.Bytes - f.Received})
 	}
 }

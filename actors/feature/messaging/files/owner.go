@@ -177,9 +177,7 @@ func deleteOwn(tx *entity.Tx, req *pb.DeleteFileRequest) (*pb.DeleteFileResponse
 	case avatar(tx) == req.Ref:
 		return nil, errFileIsProfilePhoto
 	case f.State == pb.OwnFile_UPLOADING:
-		if err := refundUpload(tx, f); err != nil {
-			return nil, err
-		}
+		refundUpload(tx, f.Length, f.Received)
 	}
 	drop(tx, id, f)
 	return &pb.DeleteFileResponse{}, nil

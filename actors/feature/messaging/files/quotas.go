@@ -41,10 +41,8 @@ func chargeUpload(tx *entity.Tx, bytes uint64) error {
 }
 
 // refundUpload returns the bytes of a canceled upload that never arrived to the daily budget.
-func refundUpload(tx *entity.Tx, f *pb.OwnFile) error {
-	charged := max(minWeight, f.Length)
-	used := max(minWeight, f.Received)
-	return tx.ChargeUpload(int64(used) - int64(charged))
+func refundUpload(tx *entity.Tx, length, received uint64) {
+	tx.RefundUpload(int64(max(minWeight, length)) - int64(max(minWeight, received)))
 }
 
 // usesTenantQuota reports whether tenant_file_bytes replaces the caller's own quota, because the caller

@@ -67,7 +67,7 @@ func admit(tx *entity.Tx, f *pb.OwnFile) error {
 	case len(f.ClaimedMime) > maxMimeBytes || !utf8.ValidString(f.ClaimedMime):
 		return entity.ErrFieldInvalid.With("mime", "must be a valid media type")
 	case int(space.GetUploads()) >= maxUploads.Of(tx):
-		return errTooManyUploads.With(maxUploads.Of(tx))
+		return errTooManyUploads.With(maxUploads.Of(tx)).WithRetryAfter(RetryAfter)
 	}
 	return chargeUpload(tx, f.Length)
 }

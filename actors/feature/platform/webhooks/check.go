@@ -52,6 +52,8 @@ func check(tx *entity.Tx, req *pb.CheckMessageRequest) error {
 	resp, err := entity.Ask[*pb.CheckMessageResponse](tx, req)
 	switch {
 	case tx.IsTell() && (err != nil || resp.Busy):
+	case err != nil && entity.Public(err).Code == entity.Exhausted:
+		return err
 	case resp.GetBusy():
 		return conversation.ErrMessageCheckOverloaded
 	case err != nil && CheckRequired.Of(tx):
