@@ -81,7 +81,7 @@ require (
 	golang.org/x/time v0.16.0
 	google.golang.org/grpc v1.85.0
 	google.golang.org/protobuf v1.36.12
-	kith/sdk/go v0.0.0
+	kith.example/sdk/go v0.0.0
 	maunium.net/go/mautrix v0.33.0
 )
 
@@ -179,4 +179,4 @@ require (
 	gopkg.in/natefinch/lumberjack.v2 v2.2.1 // indirect
 )
 
-replace kith/sdk/go => ./sdk/go
+replace kith.example/sdk/go => ./sdk/go

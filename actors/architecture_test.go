@@ -217,6 +217,10 @@ func (c *checker) checkImports() {
 			pkg = "."
 			ours = true
 		}
+		if rest, ok := strings.CutPrefix(pkg, "kith.example/sdk/go"); ok {
+			pkg = "sdk/go" + rest
+			ours = true
+		}
 		switch {
 		case c.layer != e2eeClient && (strings.HasPrefix(pkg, "maunium.net/") || strings.HasPrefix(pkg, "filippo.io/age")):
 			c.say(i.Pos(), "only %s may import %s", e2eeClient, pkg)
@@ -418,7 +422,7 @@ func TestArchitecture_RepositoryFollowsRules(t *testing.T) {
 }
 
 // withModule puts the real module path into the imports of a test source.
-var withModule = strings.NewReplacer(`"kith`, `"`+strings.TrimSuffix(module, "/"))
+var withModule = strings.NewReplacer(`"kith/`, `"`+module, `"kith"`, `"`+strings.TrimSuffix(module, "/")+`"`)
 
 // lines repeats a line of a sample source.
 func lines(n int, line string) string { return strings.Repeat(line+"\n", n) }
@@ -449,7 +453,7 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"the server has no load generator", "internal/cli/x.go", doc + `import "kith/loadtest"`, []string{"higher level"}},
 		{"the server may import everything", "internal/server/x.go", doc + `import ("kith/actors/host"; "kith/storage")`, nil},
 		{"the server has no encryption library", "internal/server/x.go", doc + `import "filippo.io/age"`, []string{"only internal/e2ee"}},
-		{"the server has one set of types", "internal/cli/x.go", doc + `import "kith/sdk/go/api"`, []string{"second set"}},
+		{"the server has one set of types", "internal/cli/x.go", doc + `import "kith.example/sdk/go/api"`, []string{"second set"}},
 		{"no libolm", "internal/e2ee/x.go", doc + `import "maunium.net/go/mautrix/crypto"`, []string{"libolm"}},
 		{"tests may too", "actors/entity/x_test.go", doc + `import "kith/actors/host"; import "os"; func f() { go f() }`, nil},
 

@@ -16,10 +16,10 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"kith.example/sdk/go/transport"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/wire"
-	"kith/sdk/go/transport"
 )
 
 // A Config contains a client's connection settings and callbacks. The callbacks run on the connection's

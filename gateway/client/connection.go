@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"kith.example/sdk/go/transport"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/sdk/go/transport"
 )
 
 const (

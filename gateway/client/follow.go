@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 
-	"kith/sdk/go/transport"
+	"kith.example/sdk/go/transport"
 )
 
 // A FollowConfig contains the settings and callbacks for Follow.

@@ -10,8 +10,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/sdk/go/api"
-	"kith/sdk/go/transport"
+	"kith.example/sdk/go/api"
+	"kith.example/sdk/go/transport"
 )
 
 // AuthOptions configures an [Auth].

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/sdk/go/api"
-	"kith/sdk/go/transport"
+	"kith.example/sdk/go/api"
+	"kith.example/sdk/go/transport"
 )
 
 const (

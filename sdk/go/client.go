@@ -22,8 +22,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/sdk/go/api"
-	"kith/sdk/go/transport"
+	"kith.example/sdk/go/api"
+	"kith.example/sdk/go/transport"
 )
 
 const (

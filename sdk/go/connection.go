@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/sdk/go/transport"
+	"kith.example/sdk/go/transport"
 )
 
 // The disconnect codes that need special handling. See docs/requests.md.

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 // contentFree matches the methods whose requests reveal nothing that an encrypted chat protects.

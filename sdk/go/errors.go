@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"kith/sdk/go/transport"
+	"kith.example/sdk/go/transport"
 )
 
 // Code is the general class of an [Error].

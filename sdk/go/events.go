@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 // The prefixes of channel names.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"log"
 
-	kith "kith/sdk/go"
-	"kith/sdk/go/api"
+	kith "kith.example/sdk/go"
+	"kith.example/sdk/go/api"
 )
 
 var (

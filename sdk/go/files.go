@@ -13,8 +13,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/sdk/go/api"
-	"kith/sdk/go/transport"
+	"kith.example/sdk/go/api"
+	"kith.example/sdk/go/transport"
 )
 
 const (

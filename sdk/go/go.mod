@@ -1,4 +1,4 @@
-module kith/sdk/go
+module kith.example/sdk/go
 
 go 1.26.0
 

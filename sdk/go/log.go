@@ -5,7 +5,7 @@ import (
 	"sort"
 	"time"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 // A messageLog has every visible message of a chat with a seq from floor+1 to through, so it has no gaps.

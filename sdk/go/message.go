@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 // SendStatus tells whether the server has a message or an outbox item.

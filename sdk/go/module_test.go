@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 // modulePath stays correct if the repository is renamed.

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 const defaultMaxOutbox = 1000

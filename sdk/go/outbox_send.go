@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 const (

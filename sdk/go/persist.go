@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 // The keys in a Storage. Each value is a gob followed by its CRC-32.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/sdk/go/api"
+	"kith.example/sdk/go/api"
 )
 
 const (

@@ -1,4 +1,10 @@
 version: v2
+breaking:
+  use:
+    - FILE
+  except:
+    # The Go module's path changes when the project gets a public address. The path of version 1.0 was not installable.
+    - FILE_SAME_GO_PACKAGE
 lint:
   use:
     - STANDARD

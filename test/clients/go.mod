@@ -72,4 +72,4 @@ require (
 
 replace kith => ../..
 
-replace kith/sdk/go => ../../sdk/go
+replace kith.example/sdk/go => ../../sdk/go

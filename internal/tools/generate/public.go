@@ -23,6 +23,8 @@ const (
 	// customPublicDir holds the public API definitions of custom servers.
 	customPublicDir = factsDir + "proto/"
 	publicGoDir     = "sdk/go/api"
+	// publicRoot is the repository's root in the import paths of the Go SDK.
+	publicRoot = "kith.example"
 
 	serverPackage protoreflect.FullName = "kith.v1"
 )
@@ -67,6 +69,7 @@ func addPublicAPI(ctx context.Context, request *pluginpb.CodeGeneratorRequest, f
 	if err != nil {
 		return fmt.Errorf("public API: %w", err)
 	}
+	public.Parameter = new("module=" + publicRoot)
 	public.FileToGenerate = nil
 	for name, text := range sources {
 		dir := customPublicDir

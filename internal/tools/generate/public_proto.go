@@ -22,7 +22,7 @@ var publicComments = map[protoreflect.FullName]string{
 // protoFiles returns the text of the public .proto files by import path.
 func (a *publicAPI) protoFiles() map[string]string {
 	files := map[string]string{}
-	goPackages := map[protoreflect.FullName]string{serverPackage: path.Join(module, publicGoDir)}
+	goPackages := map[protoreflect.FullName]string{serverPackage: path.Join(publicRoot, publicGoDir)}
 	add := func(name string, pkg protoreflect.FullName, write func(*protoWriter)) {
 		w := &protoWriter{api: a, pkg: pkg, imports: map[string]bool{}}
 		write(w)

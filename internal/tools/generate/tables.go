@@ -32,13 +32,13 @@ func (a *publicAPI) runTables(gen *protogen.Plugin) error {
 			types[e.GoIdent.GoName] = true
 		}
 	}
-	a.goTables(gen.NewGeneratedFile(path.Join(module, publicGoDir, "tables"+generatedSuffix), ""), types)
-	a.typeScriptTables(gen.NewGeneratedFile(path.Join(module, path.Dir(typesFile), "tables.gen.ts"), ""))
+	a.goTables(gen.NewGeneratedFile(path.Join(publicRoot, publicGoDir, "tables"+generatedSuffix), ""), types)
+	a.typeScriptTables(gen.NewGeneratedFile(path.Join(publicRoot, path.Dir(typesFile), "tables.gen.ts"), ""))
 	for class, write := range map[string]func(*protogen.GeneratedFile){"Api": a.javaMethods, "Events": a.javaEvents, "Method": javaMethodClass} {
 		if types[class] {
 			return fmt.Errorf("the name %s is taken by a class of the Kotlin SDK; rename the type", class)
 		}
-		g := gen.NewGeneratedFile(path.Join(module, javaDir, class+".java"), "")
+		g := gen.NewGeneratedFile(path.Join(publicRoot, javaDir, class+".java"), "")
 		g.P(generatedHeader, "\npackage ", publicPackage(serverPackage), ";\n")
 		write(g)
 	}

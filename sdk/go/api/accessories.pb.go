@@ -664,8 +664,8 @@ const file_kith_api_v1_accessories_proto_rawDesc = "" +
 	"\x04Pair\x12!.kith.api.v1.PairAccessoryRequest\x1a\".kith.api.v1.PairAccessoryResponse\x12S\n" +
 	"\x06Rename\x12#.kith.api.v1.RenameAccessoryRequest\x1a$.kith.api.v1.RenameAccessoryResponse\x12S\n" +
 	"\x06Unpair\x12#.kith.api.v1.UnpairAccessoryRequest\x1a$.kith.api.v1.UnpairAccessoryResponse\x12V\n" +
-	"\x04List\x12#.kith.api.v1.ListAccessoriesRequest\x1a$.kith.api.v1.ListAccessoriesResponse\"\x03\x90\x02\x01B9\n" +
-	"\vkith.api.v1B\x10AccessoriesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04List\x12#.kith.api.v1.ListAccessoriesRequest\x1a$.kith.api.v1.ListAccessoriesResponse\"\x03\x90\x02\x01BA\n" +
+	"\vkith.api.v1B\x10AccessoriesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_accessories_proto_rawDescOnce sync.Once

@@ -606,8 +606,8 @@ const file_kith_api_v1_accounts_proto_rawDesc = "" +
 	"\x0eDeletionPolicy\x12\".kith.api.v1.DeletionPolicyRequest\x1a#.kith.api.v1.DeletionPolicyResponse\"\x03\x90\x02\x01\x12e\n" +
 	"\fCancelDelete\x12).kith.api.v1.CancelAccountDeletionRequest\x1a*.kith.api.v1.CancelAccountDeletionResponse\x12K\n" +
 	"\x03Get\x12\x1e.kith.api.v1.GetAccountRequest\x1a\x1f.kith.api.v1.GetAccountResponse\"\x03\x90\x02\x01\x12P\n" +
-	"\vSetIdleDays\x12\x1f.kith.api.v1.SetIdleDaysRequest\x1a .kith.api.v1.SetIdleDaysResponseB6\n" +
-	"\vkith.api.v1B\rAccountsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\vSetIdleDays\x12\x1f.kith.api.v1.SetIdleDaysRequest\x1a .kith.api.v1.SetIdleDaysResponseB>\n" +
+	"\vkith.api.v1B\rAccountsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_accounts_proto_rawDescOnce sync.Once

@@ -233,8 +233,8 @@ const file_kith_api_v1_activity_proto_rawDesc = "" +
 	"\aRENAMED\x10\x06\x12\x11\n" +
 	"\rPHOTO_CHANGED\x10\a\x12\x11\n" +
 	"\rPHOTO_REMOVED\x10\b\x12\x10\n" +
-	"\fBOT_PROMOTED\x10\tB6\n" +
-	"\vkith.api.v1B\rActivityProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\fBOT_PROMOTED\x10\tB>\n" +
+	"\vkith.api.v1B\rActivityProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_activity_proto_rawDescOnce sync.Once

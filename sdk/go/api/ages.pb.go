@@ -745,8 +745,8 @@ const file_kith_api_v1_ages_proto_rawDesc = "" +
 	"\x03Get\x12\x1a.kith.api.v1.GetAgeRequest\x1a\x1b.kith.api.v1.GetAgeResponse\"\x03\x90\x02\x01\x12G\n" +
 	"\x06Report\x12\x1d.kith.api.v1.ReportAgeRequest\x1a\x1e.kith.api.v1.ReportAgeResponse\x12L\n" +
 	"\x06Review\x12\x1d.kith.api.v1.ReviewAgeRequest\x1a\x1e.kith.api.v1.ReviewAgeResponse\"\x03\x90\x02\x01\x12J\n" +
-	"\aCorrect\x12\x1e.kith.api.v1.CorrectAgeRequest\x1a\x1f.kith.api.v1.CorrectAgeResponseB2\n" +
-	"\vkith.api.v1B\tAgesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\aCorrect\x12\x1e.kith.api.v1.CorrectAgeRequest\x1a\x1f.kith.api.v1.CorrectAgeResponseB:\n" +
+	"\vkith.api.v1B\tAgesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_ages_proto_rawDescOnce sync.Once

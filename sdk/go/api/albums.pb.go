@@ -1354,8 +1354,8 @@ const file_kith_api_v1_albums_proto_rawDesc = "" +
 	"\x05Items\x12\x1e.kith.api.v1.AlbumItemsRequest\x1a\x1f.kith.api.v1.AlbumItemsResponse\"\x03\x90\x02\x01\x12F\n" +
 	"\x03Add\x12\x1e.kith.api.v1.AddToAlbumRequest\x1a\x1f.kith.api.v1.AddToAlbumResponse\x12V\n" +
 	"\aCaption\x12$.kith.api.v1.CaptionAlbumItemRequest\x1a%.kith.api.v1.CaptionAlbumItemResponse\x12S\n" +
-	"\x06Remove\x12#.kith.api.v1.RemoveAlbumItemRequest\x1a$.kith.api.v1.RemoveAlbumItemResponseB4\n" +
-	"\vkith.api.v1B\vAlbumsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Remove\x12#.kith.api.v1.RemoveAlbumItemRequest\x1a$.kith.api.v1.RemoveAlbumItemResponseB<\n" +
+	"\vkith.api.v1B\vAlbumsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_albums_proto_rawDescOnce sync.Once

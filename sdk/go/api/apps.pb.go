@@ -2150,8 +2150,8 @@ const file_kith_api_v1_apps_proto_rawDesc = "" +
 	"\tSubscribe\x12 .kith.api.v1.SubscribeAppRequest\x1a!.kith.api.v1.SubscribeAppResponse\x12S\n" +
 	"\n" +
 	"SetRenewal\x12!.kith.api.v1.SetAppRenewalRequest\x1a\".kith.api.v1.SetAppRenewalResponse\x12J\n" +
-	"\aRefresh\x12\x1e.kith.api.v1.RefreshAppRequest\x1a\x1f.kith.api.v1.RefreshAppResponseB2\n" +
-	"\vkith.api.v1B\tAppsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\aRefresh\x12\x1e.kith.api.v1.RefreshAppRequest\x1a\x1f.kith.api.v1.RefreshAppResponseB:\n" +
+	"\vkith.api.v1B\tAppsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_apps_proto_rawDescOnce sync.Once

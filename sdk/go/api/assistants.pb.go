@@ -2380,8 +2380,8 @@ const file_kith_api_v1_assistants_proto_rawDesc = "" +
 	"\x06Revoke\x12\x1f.kith.api.v1.RevokeGrantRequest\x1a .kith.api.v1.RevokeGrantResponse\x12N\n" +
 	"\x06Grants\x12\x1e.kith.api.v1.ListGrantsRequest\x1a\x1f.kith.api.v1.ListGrantsResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\x05Usage\x12\x1d.kith.api.v1.ListUsageRequest\x1a\x1e.kith.api.v1.ListUsageResponse\"\x03\x90\x02\x01\x12G\n" +
-	"\x05Audit\x12\x1e.kith.api.v1.AuditUsageRequest\x1a\x1e.kith.api.v1.ListUsageResponseB8\n" +
-	"\vkith.api.v1B\x0fAssistantsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x05Audit\x12\x1e.kith.api.v1.AuditUsageRequest\x1a\x1e.kith.api.v1.ListUsageResponseB@\n" +
+	"\vkith.api.v1B\x0fAssistantsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_assistants_proto_rawDescOnce sync.Once

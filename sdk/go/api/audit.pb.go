@@ -383,9 +383,9 @@ const file_kith_api_v1_audit_proto_rawDesc = "" +
 	"\vALL_DELETED\x10\x16\x12\x12\n" +
 	"\x0eREPORT_DECIDED\x10\x17\x12\x13\n" +
 	"\x0fCOMMENT_DELETED\x10\x18\x12\x16\n" +
-	"\x12ALBUM_ITEM_REMOVED\x10\x1eB3\n" +
+	"\x12ALBUM_ITEM_REMOVED\x10\x1eB;\n" +
 	"\vkith.api.v1B\n" +
-	"AuditProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"AuditProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_audit_proto_rawDescOnce sync.Once

@@ -716,8 +716,8 @@ const file_kith_api_v1_audit_log_proto_rawDesc = "" +
 	"\x04List\x12\x1d.kith.api.v1.ListAuditRequest\x1a\x1e.kith.api.v1.ListAuditResponse\"\x03\x90\x02\x01\x12F\n" +
 	"\x04Mine\x12\x1b.kith.api.v1.MyAuditRequest\x1a\x1c.kith.api.v1.MyAuditResponse\"\x03\x90\x02\x01\x12\\\n" +
 	"\n" +
-	"Checkpoint\x12#.kith.api.v1.AuditCheckpointRequest\x1a$.kith.api.v1.AuditCheckpointResponse\"\x03\x90\x02\x01B6\n" +
-	"\vkith.api.v1B\rAuditLogProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"Checkpoint\x12#.kith.api.v1.AuditCheckpointRequest\x1a$.kith.api.v1.AuditCheckpointResponse\"\x03\x90\x02\x01B>\n" +
+	"\vkith.api.v1B\rAuditLogProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_audit_log_proto_rawDescOnce sync.Once

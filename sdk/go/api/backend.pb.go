@@ -842,8 +842,8 @@ const file_kith_api_v1_backend_proto_rawDesc = "" +
 	"\tReinstate\x12!.kith.api.v1.ReinstateUserRequest\x1a\".kith.api.v1.ReinstateUserResponse\x12F\n" +
 	"\x05Token\x12\x1d.kith.api.v1.UserTokenRequest\x1a\x1e.kith.api.v1.UserTokenResponse\x12X\n" +
 	"\vSetPassword\x12#.kith.api.v1.SetUserPasswordRequest\x1a$.kith.api.v1.SetUserPasswordResponse\x12X\n" +
-	"\vSetMetadata\x12#.kith.api.v1.SetUserMetadataRequest\x1a$.kith.api.v1.SetUserMetadataResponseB5\n" +
-	"\vkith.api.v1B\fBackendProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\vSetMetadata\x12#.kith.api.v1.SetUserMetadataRequest\x1a$.kith.api.v1.SetUserMetadataResponseB=\n" +
+	"\vkith.api.v1B\fBackendProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_backend_proto_rawDescOnce sync.Once

@@ -86,8 +86,8 @@ const file_kith_api_v1_botdrafts_proto_rawDesc = "" +
 	"\x1bkith/api/v1/botdrafts.proto\x12\vkith.api.v1\x1a\x1akith/api/v1/messages.proto\"U\n" +
 	"\x0fBotDraftChanged\x12%\n" +
 	"\x04text\x18\x01 \x01(\v2\x11.kith.api.v1.TextR\x04text\x12\x1b\n" +
-	"\tafter_seq\x18\x02 \x01(\x04R\bafterSeqB7\n" +
-	"\vkith.api.v1B\x0eBotdraftsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\tafter_seq\x18\x02 \x01(\x04R\bafterSeqB?\n" +
+	"\vkith.api.v1B\x0eBotdraftsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_botdrafts_proto_rawDescOnce sync.Once

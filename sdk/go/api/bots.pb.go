@@ -1374,8 +1374,8 @@ const file_kith_api_v1_bots_proto_rawDesc = "" +
 	"\tDisclosed\x12%.kith.api.v1.DisclosedMessagesRequest\x1a&.kith.api.v1.DisclosedMessagesResponse\"\x03\x90\x02\x012\xaa\x01\n" +
 	"\tBotTokens\x12J\n" +
 	"\tCreateBot\x12\x1d.kith.api.v1.CreateBotRequest\x1a\x1e.kith.api.v1.CreateBotResponse\x12Q\n" +
-	"\x06Rotate\x12\".kith.api.v1.RotateBotTokenRequest\x1a#.kith.api.v1.RotateBotTokenResponseB2\n" +
-	"\vkith.api.v1B\tBotsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Rotate\x12\".kith.api.v1.RotateBotTokenRequest\x1a#.kith.api.v1.RotateBotTokenResponseB:\n" +
+	"\vkith.api.v1B\tBotsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_bots_proto_rawDescOnce sync.Once

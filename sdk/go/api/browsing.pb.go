@@ -804,8 +804,8 @@ const file_kith_api_v1_browsing_proto_rawDesc = "" +
 	"\x06Record\x12\".kith.api.v1.RecordBrowsingRequest\x1a#.kith.api.v1.RecordBrowsingResponse\x12N\n" +
 	"\x04List\x12\x1f.kith.api.v1.ListBrowsedRequest\x1a .kith.api.v1.ListBrowsedResponse\"\x03\x90\x02\x01\x12N\n" +
 	"\x05Pause\x12!.kith.api.v1.PauseBrowsingRequest\x1a\".kith.api.v1.PauseBrowsingResponse\x12O\n" +
-	"\x06Delete\x12!.kith.api.v1.DeleteBrowsedRequest\x1a\".kith.api.v1.DeleteBrowsedResponseB6\n" +
-	"\vkith.api.v1B\rBrowsingProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Delete\x12!.kith.api.v1.DeleteBrowsedRequest\x1a\".kith.api.v1.DeleteBrowsedResponseB>\n" +
+	"\vkith.api.v1B\rBrowsingProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_browsing_proto_rawDescOnce sync.Once

@@ -1599,9 +1599,9 @@ const file_kith_api_v1_calls_proto_rawDesc = "" +
 	"\x04Stay\x12\x1e.kith.api.v1.StayInCallRequest\x1a\x1f.kith.api.v1.StayInCallResponse\x12E\n" +
 	"\x03Get\x12\x1b.kith.api.v1.GetCallRequest\x1a\x1c.kith.api.v1.GetCallResponse\"\x03\x90\x02\x01\x12b\n" +
 	"\fListIncoming\x12%.kith.api.v1.ListIncomingCallsRequest\x1a&.kith.api.v1.ListIncomingCallsResponse\"\x03\x90\x02\x01\x12L\n" +
-	"\aServers\x12\x1f.kith.api.v1.CallServersRequest\x1a .kith.api.v1.CallServersResponseB3\n" +
+	"\aServers\x12\x1f.kith.api.v1.CallServersRequest\x1a .kith.api.v1.CallServersResponseB;\n" +
 	"\vkith.api.v1B\n" +
-	"CallsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"CallsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_calls_proto_rawDescOnce sync.Once

@@ -1716,9 +1716,9 @@ const file_kith_api_v1_cases_proto_rawDesc = "" +
 	"\x04Move\x12\x1c.kith.api.v1.MoveCaseRequest\x1a\x1d.kith.api.v1.MoveCaseResponse\x12I\n" +
 	"\x06Extend\x12\x1e.kith.api.v1.ExtendCaseRequest\x1a\x1f.kith.api.v1.ExtendCaseResponse\x12I\n" +
 	"\x06Decide\x12\x1e.kith.api.v1.DecideCaseRequest\x1a\x1f.kith.api.v1.DecideCaseResponse\x12L\n" +
-	"\aApprove\x12\x1f.kith.api.v1.ApproveCaseRequest\x1a .kith.api.v1.ApproveCaseResponseB3\n" +
+	"\aApprove\x12\x1f.kith.api.v1.ApproveCaseRequest\x1a .kith.api.v1.ApproveCaseResponseB;\n" +
 	"\vkith.api.v1B\n" +
-	"CasesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"CasesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_cases_proto_rawDescOnce sync.Once

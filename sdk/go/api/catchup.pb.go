@@ -542,8 +542,8 @@ const file_kith_api_v1_catchup_proto_rawDesc = "" +
 	"\x06others\x18\x02 \x01(\rR\x06others2\xab\x01\n" +
 	"\aCatchup\x12F\n" +
 	"\x06Missed\x12\x1a.kith.api.v1.MissedRequest\x1a\x1b.kith.api.v1.MissedResponse\"\x03\x90\x02\x01\x12X\n" +
-	"\bOverview\x12\".kith.api.v1.MissedOverviewRequest\x1a#.kith.api.v1.MissedOverviewResponse\"\x03\x90\x02\x01B5\n" +
-	"\vkith.api.v1B\fCatchupProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\bOverview\x12\".kith.api.v1.MissedOverviewRequest\x1a#.kith.api.v1.MissedOverviewResponse\"\x03\x90\x02\x01B=\n" +
+	"\vkith.api.v1B\fCatchupProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_catchup_proto_rawDescOnce sync.Once

@@ -718,8 +718,8 @@ const file_kith_api_v1_channels_proto_rawDesc = "" +
 	"\x06Create\x12!.kith.api.v1.CreateChannelRequest\x1a\".kith.api.v1.CreateChannelResponse\x12O\n" +
 	"\x06Change\x12!.kith.api.v1.ChangeChannelRequest\x1a\".kith.api.v1.ChangeChannelResponse\x12;\n" +
 	"\x04View\x12\x18.kith.api.v1.ViewRequest\x1a\x19.kith.api.v1.ViewResponse\x12C\n" +
-	"\x05Views\x12\x19.kith.api.v1.ViewsRequest\x1a\x1a.kith.api.v1.ViewsResponse\"\x03\x90\x02\x01B6\n" +
-	"\vkith.api.v1B\rChannelsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x05Views\x12\x19.kith.api.v1.ViewsRequest\x1a\x1a.kith.api.v1.ViewsResponse\"\x03\x90\x02\x01B>\n" +
+	"\vkith.api.v1B\rChannelsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_channels_proto_rawDescOnce sync.Once

@@ -283,8 +283,8 @@ const file_kith_api_v1_comment_items_proto_rawDesc = "" +
 	"\tthread_id\x18\x03 \x01(\x04R\bthreadId\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x12;\n" +
 	"\rcomment_error\x18\a \x01(\v2\x16.kith.api.v1.ErrorInfoR\fcommentError\x12\x18\n" +
-	"\adeletes\x18\x06 \x01(\bR\adeletesB:\n" +
-	"\vkith.api.v1B\x11CommentItemsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\adeletes\x18\x06 \x01(\bR\adeletesBB\n" +
+	"\vkith.api.v1B\x11CommentItemsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_comment_items_proto_rawDescOnce sync.Once

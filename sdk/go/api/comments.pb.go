@@ -364,8 +364,8 @@ const file_kith_api_v1_comments_proto_rawDesc = "" +
 	"\x04busy\x18\x02 \x01(\bR\x04busy2\xa5\x01\n" +
 	"\bComments\x12G\n" +
 	"\x04Open\x12\x1e.kith.api.v1.OpenThreadRequest\x1a\x1f.kith.api.v1.OpenThreadResponse\x12P\n" +
-	"\x04List\x12 .kith.api.v1.ListCommentsRequest\x1a!.kith.api.v1.ListCommentsResponse\"\x03\x90\x02\x01B6\n" +
-	"\vkith.api.v1B\rCommentsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04List\x12 .kith.api.v1.ListCommentsRequest\x1a!.kith.api.v1.ListCommentsResponse\"\x03\x90\x02\x01B>\n" +
+	"\vkith.api.v1B\rCommentsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_comments_proto_rawDescOnce sync.Once

@@ -394,8 +394,8 @@ const file_kith_api_v1_common_proto_rawDesc = "" +
 	"\x06params\x18\x04 \x03(\v2\x1c.kith.api.v1.ErrorInfo.ParamR\x06params\x1a1\n" +
 	"\x05Param\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05valueB4\n" +
-	"\vkith.api.v1B\vCommonProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x05value\x18\x02 \x01(\tR\x05valueB<\n" +
+	"\vkith.api.v1B\vCommonProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_common_proto_rawDescOnce sync.Once

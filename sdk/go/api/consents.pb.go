@@ -715,8 +715,8 @@ const file_kith_api_v1_consents_proto_rawDesc = "" +
 	"\x04Give\x12\x1f.kith.api.v1.GiveConsentRequest\x1a .kith.api.v1.GiveConsentResponse\x12U\n" +
 	"\bWithdraw\x12#.kith.api.v1.WithdrawConsentRequest\x1a$.kith.api.v1.WithdrawConsentResponse\x12P\n" +
 	"\x04List\x12 .kith.api.v1.ListConsentsRequest\x1a!.kith.api.v1.ListConsentsResponse\"\x03\x90\x02\x01\x12W\n" +
-	"\aHistory\x12\".kith.api.v1.ConsentHistoryRequest\x1a#.kith.api.v1.ConsentHistoryResponse\"\x03\x90\x02\x01B6\n" +
-	"\vkith.api.v1B\rConsentsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\aHistory\x12\".kith.api.v1.ConsentHistoryRequest\x1a#.kith.api.v1.ConsentHistoryResponse\"\x03\x90\x02\x01B>\n" +
+	"\vkith.api.v1B\rConsentsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_consents_proto_rawDescOnce sync.Once

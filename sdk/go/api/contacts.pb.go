@@ -843,8 +843,8 @@ const file_kith_api_v1_contacts_proto_rawDesc = "" +
 	"\x04List\x12 .kith.api.v1.ListContactsRequest\x1a!.kith.api.v1.ListContactsResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\x06Import\x12\".kith.api.v1.ImportContactsRequest\x1a#.kith.api.v1.ImportContactsResponse\x12Q\n" +
 	"\x06Forget\x12\".kith.api.v1.ForgetContactsRequest\x1a#.kith.api.v1.ForgetContactsResponse\x12[\n" +
-	"\rListInvitable\x12!.kith.api.v1.ListInvitableRequest\x1a\".kith.api.v1.ListInvitableResponse\"\x03\x90\x02\x01B6\n" +
-	"\vkith.api.v1B\rContactsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\rListInvitable\x12!.kith.api.v1.ListInvitableRequest\x1a\".kith.api.v1.ListInvitableResponse\"\x03\x90\x02\x01B>\n" +
+	"\vkith.api.v1B\rContactsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_contacts_proto_rawDescOnce sync.Once

@@ -1141,8 +1141,8 @@ const file_kith_api_v1_conversation_proto_rawDesc = "" +
 	"\aINVITED\x10\x01\x12\b\n" +
 	"\x04OPEN\x10\x02\x12\x0e\n" +
 	"\n" +
-	"BY_REQUEST\x10\x03B:\n" +
-	"\vkith.api.v1B\x11ConversationProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"BY_REQUEST\x10\x03BB\n" +
+	"\vkith.api.v1B\x11ConversationProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_conversation_proto_rawDescOnce sync.Once

@@ -1872,8 +1872,8 @@ const file_kith_api_v1_credentials_proto_rawDesc = "" +
 	"\rStopNewNumber\x12!.kith.api.v1.StopNewNumberRequest\x1a\".kith.api.v1.StopNewNumberResponse\x12P\n" +
 	"\vStopReclaim\x12\x1f.kith.api.v1.StopReclaimRequest\x1a .kith.api.v1.StopReclaimResponse\x12Y\n" +
 	"\bFindUser\x12%.kith.api.v1.FindUserByAddressRequest\x1a&.kith.api.v1.FindUserByAddressResponse\x12M\n" +
-	"\x03Log\x12\x1f.kith.api.v1.SecurityLogRequest\x1a .kith.api.v1.SecurityLogResponse\"\x03\x90\x02\x01B9\n" +
-	"\vkith.api.v1B\x10CredentialsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x03Log\x12\x1f.kith.api.v1.SecurityLogRequest\x1a .kith.api.v1.SecurityLogResponse\"\x03\x90\x02\x01BA\n" +
+	"\vkith.api.v1B\x10CredentialsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_credentials_proto_rawDescOnce sync.Once

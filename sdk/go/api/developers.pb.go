@@ -238,8 +238,8 @@ const file_kith_api_v1_developers_proto_rawDesc = "" +
 	"\acompany\x18\x04 \x01(\tR\acompany2X\n" +
 	"\n" +
 	"Developers\x12J\n" +
-	"\x03Set\x12 .kith.api.v1.SetDeveloperRequest\x1a!.kith.api.v1.SetDeveloperResponseB8\n" +
-	"\vkith.api.v1B\x0fDevelopersProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x03Set\x12 .kith.api.v1.SetDeveloperRequest\x1a!.kith.api.v1.SetDeveloperResponseB@\n" +
+	"\vkith.api.v1B\x0fDevelopersProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_developers_proto_rawDescOnce sync.Once

@@ -871,8 +871,8 @@ const file_kith_api_v1_devices_proto_rawDesc = "" +
 	"\aDevices\x12N\n" +
 	"\x04List\x12\x1f.kith.api.v1.ListDevicesRequest\x1a .kith.api.v1.ListDevicesResponse\"\x03\x90\x02\x01\x12P\n" +
 	"\aSignOut\x12!.kith.api.v1.SignOutDeviceRequest\x1a\".kith.api.v1.SignOutDeviceResponse\x12X\n" +
-	"\fRequirements\x12 .kith.api.v1.RequirementsRequest\x1a!.kith.api.v1.RequirementsResponse\"\x03\x90\x02\x01B5\n" +
-	"\vkith.api.v1B\fDevicesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\fRequirements\x12 .kith.api.v1.RequirementsRequest\x1a!.kith.api.v1.RequirementsResponse\"\x03\x90\x02\x01B=\n" +
+	"\vkith.api.v1B\fDevicesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_devices_proto_rawDescOnce sync.Once

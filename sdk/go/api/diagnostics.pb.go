@@ -418,8 +418,8 @@ const file_kith_api_v1_diagnostics_proto_rawDesc = "" +
 	"\x06counts\x18\x01 \x03(\v2\x1c.kith.api.v1.DiagnosticCountR\x06counts\"\x1b\n" +
 	"\x19ReportDiagnosticsResponse2f\n" +
 	"\vDiagnostics\x12W\n" +
-	"\x06Report\x12%.kith.api.v1.ReportDiagnosticsRequest\x1a&.kith.api.v1.ReportDiagnosticsResponseB9\n" +
-	"\vkith.api.v1B\x10DiagnosticsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Report\x12%.kith.api.v1.ReportDiagnosticsRequest\x1a&.kith.api.v1.ReportDiagnosticsResponseBA\n" +
+	"\vkith.api.v1B\x10DiagnosticsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_diagnostics_proto_rawDescOnce sync.Once

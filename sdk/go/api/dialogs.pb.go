@@ -1836,8 +1836,8 @@ const file_kith_api_v1_dialogs_proto_rawDesc = "" +
 	"\tSetHidden\x12\x1d.kith.api.v1.SetHiddenRequest\x1a\x1e.kith.api.v1.SetHiddenResponse\x12G\n" +
 	"\bSetDraft\x12\x1c.kith.api.v1.SetDraftRequest\x1a\x1d.kith.api.v1.SetDraftResponse\x12M\n" +
 	"\n" +
-	"MarkUnread\x12\x1e.kith.api.v1.MarkUnreadRequest\x1a\x1f.kith.api.v1.MarkUnreadResponseB5\n" +
-	"\vkith.api.v1B\fDialogsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"MarkUnread\x12\x1e.kith.api.v1.MarkUnreadRequest\x1a\x1f.kith.api.v1.MarkUnreadResponseB=\n" +
+	"\vkith.api.v1B\fDialogsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_dialogs_proto_rawDescOnce sync.Once

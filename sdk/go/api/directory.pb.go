@@ -569,8 +569,8 @@ const file_kith_api_v1_directory_proto_rawDesc = "" +
 	"\bowner_id\x18\x04 \x01(\tR\aownerId\x12\x18\n" +
 	"\amembers\x18\x05 \x01(\rR\amembers\x12\x1d\n" +
 	"\n" +
-	"created_at\x18\x06 \x01(\x03R\tcreatedAtB7\n" +
-	"\vkith.api.v1B\x0eDirectoryProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"created_at\x18\x06 \x01(\x03R\tcreatedAtB?\n" +
+	"\vkith.api.v1B\x0eDirectoryProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_directory_proto_rawDescOnce sync.Once

@@ -503,8 +503,8 @@ const file_kith_api_v1_directs_proto_rawDesc = "" +
 	"\x04Open\x12\x1e.kith.api.v1.OpenDirectRequest\x1a\x1f.kith.api.v1.OpenDirectResponse\x12M\n" +
 	"\x06Accept\x12 .kith.api.v1.AcceptDirectRequest\x1a!.kith.api.v1.AcceptDirectResponse\x12P\n" +
 	"\aDecline\x12!.kith.api.v1.DeclineDirectRequest\x1a\".kith.api.v1.DeclineDirectResponse\x12J\n" +
-	"\x05Clear\x12\x1f.kith.api.v1.ClearDirectRequest\x1a .kith.api.v1.ClearDirectResponseB5\n" +
-	"\vkith.api.v1B\fDirectsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x05Clear\x12\x1f.kith.api.v1.ClearDirectRequest\x1a .kith.api.v1.ClearDirectResponseB=\n" +
+	"\vkith.api.v1B\fDirectsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_directs_proto_rawDescOnce sync.Once

@@ -987,8 +987,8 @@ const file_kith_api_v1_discovery_proto_rawDesc = "" +
 	"\tRecommend\x12\x1d.kith.api.v1.RecommendRequest\x1a\x1e.kith.api.v1.RecommendResponse\x12Z\n" +
 	"\aDismiss\x12&.kith.api.v1.DismissRecommendedRequest\x1a'.kith.api.v1.DismissRecommendedResponse\x12P\n" +
 	"\aSetPage\x12!.kith.api.v1.SetListedPageRequest\x1a\".kith.api.v1.SetListedPageResponse\x12U\n" +
-	"\aGetPage\x12!.kith.api.v1.GetListedPageRequest\x1a\".kith.api.v1.GetListedPageResponse\"\x03\x90\x02\x01B7\n" +
-	"\vkith.api.v1B\x0eDiscoveryProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\aGetPage\x12!.kith.api.v1.GetListedPageRequest\x1a\".kith.api.v1.GetListedPageResponse\"\x03\x90\x02\x01B?\n" +
+	"\vkith.api.v1B\x0eDiscoveryProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_discovery_proto_rawDescOnce sync.Once

@@ -541,8 +541,8 @@ const file_kith_api_v1_encounters_proto_rawDesc = "" +
 	"\x06Report\x12\".kith.api.v1.ReportMeetingsRequest\x1a#.kith.api.v1.ReportMeetingsResponse\x12T\n" +
 	"\x04List\x12\".kith.api.v1.ListEncountersRequest\x1a#.kith.api.v1.ListEncountersResponse\"\x03\x90\x02\x01\x12;\n" +
 	"\x04Wave\x12\x18.kith.api.v1.WaveRequest\x1a\x19.kith.api.v1.WaveResponse\x12S\n" +
-	"\x06Forget\x12#.kith.api.v1.ForgetEncounterRequest\x1a$.kith.api.v1.ForgetEncounterResponseB8\n" +
-	"\vkith.api.v1B\x0fEncountersProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Forget\x12#.kith.api.v1.ForgetEncounterRequest\x1a$.kith.api.v1.ForgetEncounterResponseB@\n" +
+	"\vkith.api.v1B\x0fEncountersProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_encounters_proto_rawDescOnce sync.Once

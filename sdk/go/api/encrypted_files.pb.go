@@ -237,8 +237,8 @@ const file_kith_api_v1_encrypted_files_proto_rawDesc = "" +
 	"\x1bDeleteEncryptedFileResponse2\xc7\x01\n" +
 	"\x0eEncryptedFiles\x12X\n" +
 	"\x05Begin\x12&.kith.api.v1.BeginEncryptedFileRequest\x1a'.kith.api.v1.BeginEncryptedFileResponse\x12[\n" +
-	"\x06Delete\x12'.kith.api.v1.DeleteEncryptedFileRequest\x1a(.kith.api.v1.DeleteEncryptedFileResponseB<\n" +
-	"\vkith.api.v1B\x13EncryptedFilesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Delete\x12'.kith.api.v1.DeleteEncryptedFileRequest\x1a(.kith.api.v1.DeleteEncryptedFileResponseBD\n" +
+	"\vkith.api.v1B\x13EncryptedFilesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_encrypted_files_proto_rawDescOnce sync.Once

@@ -453,8 +453,8 @@ const file_kith_api_v1_encryption_proto_rawDesc = "" +
 	"Encryption\x12F\n" +
 	"\x06Roster\x12\x1a.kith.api.v1.RosterRequest\x1a\x1b.kith.api.v1.RosterResponse\"\x03\x90\x02\x01\x12J\n" +
 	"\x03Ack\x12 .kith.api.v1.AckEncryptedRequest\x1a!.kith.api.v1.AckEncryptedResponse\x12Z\n" +
-	"\x06Verify\x12$.kith.api.v1.VerifyCommitmentRequest\x1a%.kith.api.v1.VerifyCommitmentResponse\"\x03\x90\x02\x01B8\n" +
-	"\vkith.api.v1B\x0fEncryptionProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Verify\x12$.kith.api.v1.VerifyCommitmentRequest\x1a%.kith.api.v1.VerifyCommitmentResponse\"\x03\x90\x02\x01B@\n" +
+	"\vkith.api.v1B\x0fEncryptionProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_encryption_proto_rawDescOnce sync.Once

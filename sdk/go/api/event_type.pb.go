@@ -818,8 +818,8 @@ const file_kith_api_v1_event_type_proto_rawDesc = "" +
 	"\x1fEVENT_TYPE_CALL_RINGING_STOPPED\x10\x83\n" +
 	"\x12 \n" +
 	"\x1bEVENT_TYPE_APPS_REFRESH_DUE\x10\xf0\n" +
-	"B7\n" +
-	"\vkith.api.v1B\x0eEventTypeProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"B?\n" +
+	"\vkith.api.v1B\x0eEventTypeProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_event_type_proto_rawDescOnce sync.Once

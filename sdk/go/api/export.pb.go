@@ -520,8 +520,8 @@ const file_kith_api_v1_export_proto_rawDesc = "" +
 	"\rExportStopped\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"/\n" +
 	"\x10ExportDownloaded\x12\x1b\n" +
-	"\tdevice_id\x18\x01 \x01(\tR\bdeviceIdB4\n" +
-	"\vkith.api.v1B\vExportProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceIdB<\n" +
+	"\vkith.api.v1B\vExportProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_export_proto_rawDescOnce sync.Once

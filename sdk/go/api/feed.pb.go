@@ -219,8 +219,8 @@ const file_kith_api_v1_feed_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12/\n" +
 	"\x06rights\x18\x02 \x03(\x0e2\x17.kith.api.v1.Right.KindR\x06rights2P\n" +
 	"\x04Feed\x12H\n" +
-	"\x04List\x12\x1c.kith.api.v1.ListFeedRequest\x1a\x1d.kith.api.v1.ListFeedResponse\"\x03\x90\x02\x01B2\n" +
-	"\vkith.api.v1B\tFeedProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04List\x12\x1c.kith.api.v1.ListFeedRequest\x1a\x1d.kith.api.v1.ListFeedResponse\"\x03\x90\x02\x01B:\n" +
+	"\vkith.api.v1B\tFeedProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_feed_proto_rawDescOnce sync.Once

@@ -1416,9 +1416,9 @@ const file_kith_api_v1_files_proto_rawDesc = "" +
 	"\x04Link\x12\x1c.kith.api.v1.LinkFileRequest\x1a\x1d.kith.api.v1.LinkFileResponse\x12P\n" +
 	"\x06Shared\x12\x1f.kith.api.v1.SharedFilesRequest\x1a .kith.api.v1.SharedFilesResponse\"\x03\x90\x02\x01\x12C\n" +
 	"\x04Open\x12\x1c.kith.api.v1.OpenOnceRequest\x1a\x1d.kith.api.v1.OpenOnceResponse\x12L\n" +
-	"\bOpenable\x12\x1c.kith.api.v1.OpenableRequest\x1a\x1d.kith.api.v1.OpenableResponse\"\x03\x90\x02\x01B3\n" +
+	"\bOpenable\x12\x1c.kith.api.v1.OpenableRequest\x1a\x1d.kith.api.v1.OpenableResponse\"\x03\x90\x02\x01B;\n" +
 	"\vkith.api.v1B\n" +
-	"FilesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"FilesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_files_proto_rawDescOnce sync.Once

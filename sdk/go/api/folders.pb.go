@@ -935,8 +935,8 @@ const file_kith_api_v1_folders_proto_rawDesc = "" +
 	"\vChangeChats\x12%.kith.api.v1.ChangeFolderChatsRequest\x1a&.kith.api.v1.ChangeFolderChatsResponse\x12G\n" +
 	"\x04Move\x12\x1e.kith.api.v1.MoveFolderRequest\x1a\x1f.kith.api.v1.MoveFolderResponse\x12M\n" +
 	"\x06Delete\x12 .kith.api.v1.DeleteFolderRequest\x1a!.kith.api.v1.DeleteFolderResponse\x12N\n" +
-	"\x04List\x12\x1f.kith.api.v1.ListFoldersRequest\x1a .kith.api.v1.ListFoldersResponse\"\x03\x90\x02\x01B5\n" +
-	"\vkith.api.v1B\fFoldersProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04List\x12\x1f.kith.api.v1.ListFoldersRequest\x1a .kith.api.v1.ListFoldersResponse\"\x03\x90\x02\x01B=\n" +
+	"\vkith.api.v1B\fFoldersProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_folders_proto_rawDescOnce sync.Once

@@ -1810,8 +1810,8 @@ const file_kith_api_v1_friends_proto_rawDesc = "" +
 	"\x04List\x12\x1f.kith.api.v1.ListFriendsRequest\x1a .kith.api.v1.ListFriendsResponse\"\x03\x90\x02\x01\x12`\n" +
 	"\bRequests\x12&.kith.api.v1.ListFriendRequestsRequest\x1a'.kith.api.v1.ListFriendRequestsResponse\"\x03\x90\x02\x01\x12D\n" +
 	"\x03Add\x12\x1d.kith.api.v1.AddFriendRequest\x1a\x1e.kith.api.v1.AddFriendResponse\x12O\n" +
-	"\x05Check\x12\x1f.kith.api.v1.CheckFriendRequest\x1a .kith.api.v1.CheckFriendResponse\"\x03\x90\x02\x01B5\n" +
-	"\vkith.api.v1B\fFriendsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x05Check\x12\x1f.kith.api.v1.CheckFriendRequest\x1a .kith.api.v1.CheckFriendResponse\"\x03\x90\x02\x01B=\n" +
+	"\vkith.api.v1B\fFriendsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_friends_proto_rawDescOnce sync.Once

@@ -3846,8 +3846,8 @@ const file_kith_api_v1_groups_proto_rawDesc = "" +
 	"\x05Links\x12#.kith.api.v1.ListInviteLinksRequest\x1a$.kith.api.v1.ListInviteLinksResponse\"\x03\x90\x02\x01\x12Y\n" +
 	"\n" +
 	"RevokeLink\x12$.kith.api.v1.RevokeInviteLinkRequest\x1a%.kith.api.v1.RevokeInviteLinkResponse\x12L\n" +
-	"\bAdminLog\x12\x1c.kith.api.v1.AdminLogRequest\x1a\x1d.kith.api.v1.AdminLogResponse\"\x03\x90\x02\x01B4\n" +
-	"\vkith.api.v1B\vGroupsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\bAdminLog\x12\x1c.kith.api.v1.AdminLogRequest\x1a\x1d.kith.api.v1.AdminLogResponse\"\x03\x90\x02\x01B<\n" +
+	"\vkith.api.v1B\vGroupsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_groups_proto_rawDescOnce sync.Once

@@ -785,8 +785,8 @@ const file_kith_api_v1_guardians_proto_rawDesc = "" +
 	"\x06Accept\x12\".kith.api.v1.AcceptGuardianRequest\x1a#.kith.api.v1.AcceptGuardianResponse\x12R\n" +
 	"\x04List\x12!.kith.api.v1.ListGuardiansRequest\x1a\".kith.api.v1.ListGuardiansResponse\"\x03\x90\x02\x01\x12F\n" +
 	"\x05Allow\x12\x1d.kith.api.v1.AllowWardRequest\x1a\x1e.kith.api.v1.AllowWardResponse\x12W\n" +
-	"\bWithdraw\x12$.kith.api.v1.WithdrawGuardianRequest\x1a%.kith.api.v1.WithdrawGuardianResponseB7\n" +
-	"\vkith.api.v1B\x0eGuardiansProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\bWithdraw\x12$.kith.api.v1.WithdrawGuardianRequest\x1a%.kith.api.v1.WithdrawGuardianResponseB?\n" +
+	"\vkith.api.v1B\x0eGuardiansProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_guardians_proto_rawDescOnce sync.Once

@@ -281,9 +281,9 @@ const file_kith_api_v1_holds_proto_rawDesc = "" +
 	"\aPENDING\x10\x01\x12\t\n" +
 	"\x05READY\x10\x02\x12\n" +
 	"\n" +
-	"\x06FAILED\x10\x03B3\n" +
+	"\x06FAILED\x10\x03B;\n" +
 	"\vkith.api.v1B\n" +
-	"HoldsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"HoldsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_holds_proto_rawDescOnce sync.Once

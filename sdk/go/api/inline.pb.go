@@ -760,8 +760,8 @@ const file_kith_api_v1_inline_proto_rawDesc = "" +
 	"\x04List\x12\".kith.api.v1.ListInlineBotsRequest\x1a#.kith.api.v1.ListInlineBotsResponse\"\x03\x90\x02\x01\x12J\n" +
 	"\x05Query\x12\x1f.kith.api.v1.InlineQueryRequest\x1a .kith.api.v1.InlineQueryResponse\x12V\n" +
 	"\tThumbnail\x12#.kith.api.v1.InlineThumbnailRequest\x1a$.kith.api.v1.InlineThumbnailResponse\x12N\n" +
-	"\aPrepare\x12'.kith.api.v1.PrepareInlineResultRequest\x1a\x1a.kith.api.v1.InlineMessageB4\n" +
-	"\vkith.api.v1B\vInlineProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\aPrepare\x12'.kith.api.v1.PrepareInlineResultRequest\x1a\x1a.kith.api.v1.InlineMessageB<\n" +
+	"\vkith.api.v1B\vInlineProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_inline_proto_rawDescOnce sync.Once

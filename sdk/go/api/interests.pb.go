@@ -343,8 +343,8 @@ const file_kith_api_v1_interests_proto_rawDesc = "" +
 	"\tInterests\x12J\n" +
 	"\x03Set\x12 .kith.api.v1.SetInterestsRequest\x1a!.kith.api.v1.SetInterestsResponse\x12P\n" +
 	"\x05Pause\x12\".kith.api.v1.PauseInterestsRequest\x1a#.kith.api.v1.PauseInterestsResponse\x12O\n" +
-	"\x03Get\x12 .kith.api.v1.GetInterestsRequest\x1a!.kith.api.v1.GetInterestsResponse\"\x03\x90\x02\x01B7\n" +
-	"\vkith.api.v1B\x0eInterestsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x03Get\x12 .kith.api.v1.GetInterestsRequest\x1a!.kith.api.v1.GetInterestsResponse\"\x03\x90\x02\x01B?\n" +
+	"\vkith.api.v1B\x0eInterestsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_interests_proto_rawDescOnce sync.Once

@@ -1644,8 +1644,8 @@ const file_kith_api_v1_keys_proto_rawDesc = "" +
 	"\x04Send\x12!.kith.api.v1.SendEnvelopesRequest\x1a\".kith.api.v1.SendEnvelopesResponse\x12N\n" +
 	"\x04Read\x12\x1f.kith.api.v1.ReadMailboxRequest\x1a .kith.api.v1.ReadMailboxResponse\"\x03\x90\x02\x01\x12F\n" +
 	"\x03Ack\x12\x1e.kith.api.v1.AckMailboxRequest\x1a\x1f.kith.api.v1.AckMailboxResponse\x12N\n" +
-	"\x04Pass\x12\x1f.kith.api.v1.MailboxPassRequest\x1a .kith.api.v1.MailboxPassResponse\"\x03\x90\x02\x01B2\n" +
-	"\vkith.api.v1B\tKeysProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04Pass\x12\x1f.kith.api.v1.MailboxPassRequest\x1a .kith.api.v1.MailboxPassResponse\"\x03\x90\x02\x01B:\n" +
+	"\vkith.api.v1B\tKeysProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_keys_proto_rawDescOnce sync.Once

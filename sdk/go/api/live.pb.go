@@ -1025,8 +1025,8 @@ const file_kith_api_v1_live_proto_rawDesc = "" +
 	"\x04Move\x12\x1c.kith.api.v1.MoveLiveRequest\x1a\x1d.kith.api.v1.MoveLiveResponse\x12C\n" +
 	"\x04Stop\x12\x1c.kith.api.v1.StopLiveRequest\x1a\x1d.kith.api.v1.StopLiveResponse\x12H\n" +
 	"\x04List\x12\x1c.kith.api.v1.ListLiveRequest\x1a\x1d.kith.api.v1.ListLiveResponse\"\x03\x90\x02\x01\x12E\n" +
-	"\x03Own\x12\x1b.kith.api.v1.OwnLiveRequest\x1a\x1c.kith.api.v1.OwnLiveResponse\"\x03\x90\x02\x01B2\n" +
-	"\vkith.api.v1B\tLiveProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x03Own\x12\x1b.kith.api.v1.OwnLiveRequest\x1a\x1c.kith.api.v1.OwnLiveResponse\"\x03\x90\x02\x01B:\n" +
+	"\vkith.api.v1B\tLiveProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_live_proto_rawDescOnce sync.Once

@@ -246,9 +246,9 @@ const file_kith_api_v1_marks_proto_rawDesc = "" +
 	"\x04SCAM\x10\x03\x12\b\n" +
 	"\x04FAKE\x10\x042I\n" +
 	"\x05Marks\x12@\n" +
-	"\x03Set\x12\x1b.kith.api.v1.SetMarkRequest\x1a\x1c.kith.api.v1.SetMarkResponseB3\n" +
+	"\x03Set\x12\x1b.kith.api.v1.SetMarkRequest\x1a\x1c.kith.api.v1.SetMarkResponseB;\n" +
 	"\vkith.api.v1B\n" +
-	"MarksProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"MarksProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_marks_proto_rawDescOnce sync.Once

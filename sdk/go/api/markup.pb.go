@@ -455,8 +455,8 @@ const file_kith_api_v1_markup_proto_rawDesc = "" +
 	"\x0frequest_contact\x18\t \x01(\bH\x00R\x0erequestContact\x12+\n" +
 	"\x10request_location\x18\n" +
 	" \x01(\bH\x00R\x0frequestLocationB\b\n" +
-	"\x06actionB4\n" +
-	"\vkith.api.v1B\vMarkupProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06actionB<\n" +
+	"\vkith.api.v1B\vMarkupProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_markup_proto_rawDescOnce sync.Once

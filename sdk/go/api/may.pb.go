@@ -615,8 +615,8 @@ const file_kith_api_v1_may_proto_rawDesc = "" +
 	"\tEXCEPTION\x10\x03\x12\b\n" +
 	"\x04RULE\x10\x04\x12\t\n" +
 	"\x05MINOR\x10\x05\x12\t\n" +
-	"\x05WAVED\x10\x06B1\n" +
-	"\vkith.api.v1B\bMayProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x05WAVED\x10\x06B9\n" +
+	"\vkith.api.v1B\bMayProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_may_proto_rawDescOnce sync.Once

@@ -2756,8 +2756,8 @@ const file_kith_api_v1_meetups_proto_rawDesc = "" +
 	"\tCalendars\x12K\n" +
 	"\x04Open\x12 .kith.api.v1.OpenCalendarRequest\x1a!.kith.api.v1.OpenCalendarResponse\x12R\n" +
 	"\x04List\x12!.kith.api.v1.ListCalendarsRequest\x1a\".kith.api.v1.ListCalendarsResponse\"\x03\x90\x02\x01\x12N\n" +
-	"\x05Close\x12!.kith.api.v1.CloseCalendarRequest\x1a\".kith.api.v1.CloseCalendarResponseB5\n" +
-	"\vkith.api.v1B\fMeetupsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x05Close\x12!.kith.api.v1.CloseCalendarRequest\x1a\".kith.api.v1.CloseCalendarResponseB=\n" +
+	"\vkith.api.v1B\fMeetupsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_meetups_proto_rawDescOnce sync.Once

@@ -143,8 +143,8 @@ const file_kith_api_v1_members_proto_rawDesc = "" +
 	"\x06people\x18\x01 \x03(\v2\x17.kith.api.v1.PersonItemR\x06people\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor2w\n" +
 	"\x0fMemberDirectory\x12d\n" +
-	"\x06Search\x12).kith.api.v1.SearchMemberDirectoryRequest\x1a*.kith.api.v1.SearchMemberDirectoryResponse\"\x03\x90\x02\x01B5\n" +
-	"\vkith.api.v1B\fMembersProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Search\x12).kith.api.v1.SearchMemberDirectoryRequest\x1a*.kith.api.v1.SearchMemberDirectoryResponse\"\x03\x90\x02\x01B=\n" +
+	"\vkith.api.v1B\fMembersProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_members_proto_rawDescOnce sync.Once

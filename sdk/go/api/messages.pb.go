@@ -4817,8 +4817,8 @@ const file_kith_api_v1_messages_proto_rawDesc = "" +
 	"\aForward\x12\x1b.kith.api.v1.ForwardRequest\x1a\x1c.kith.api.v1.ForwardResponse\x12T\n" +
 	"\x06Limits\x12!.kith.api.v1.MessageLimitsRequest\x1a\".kith.api.v1.MessageLimitsResponse\"\x03\x90\x02\x01\x12I\n" +
 	"\aHistory\x12\x1b.kith.api.v1.HistoryRequest\x1a\x1c.kith.api.v1.HistoryResponse\"\x03\x90\x02\x01\x12V\n" +
-	"\x06Export\x12\".kith.api.v1.ExportMessagesRequest\x1a#.kith.api.v1.ExportMessagesResponse\"\x03\x90\x02\x01B6\n" +
-	"\vkith.api.v1B\rMessagesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Export\x12\".kith.api.v1.ExportMessagesRequest\x1a#.kith.api.v1.ExportMessagesResponse\"\x03\x90\x02\x01B>\n" +
+	"\vkith.api.v1B\rMessagesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_messages_proto_rawDescOnce sync.Once

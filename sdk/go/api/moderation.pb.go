@@ -2315,8 +2315,8 @@ const file_kith_api_v1_moderation_proto_rawDesc = "" +
 	"\x10OwnRightsChanged\"\x15\n" +
 	"\x13JoinRequestsChanged\";\n" +
 	"\x10JoinRequestEnded\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationIdB8\n" +
-	"\vkith.api.v1B\x0fModerationProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationIdB@\n" +
+	"\vkith.api.v1B\x0fModerationProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_moderation_proto_rawDescOnce sync.Once

@@ -302,9 +302,9 @@ const file_kith_api_v1_modes_proto_rawDesc = "" +
 	"\tprotected\x18\x02 \x01(\bR\tprotected2\xae\x01\n" +
 	"\x05Modes\x12P\n" +
 	"\vSetDiscreet\x12\x1f.kith.api.v1.SetDiscreetRequest\x1a .kith.api.v1.SetDiscreetResponse\x12S\n" +
-	"\fSetProtected\x12 .kith.api.v1.SetProtectedRequest\x1a!.kith.api.v1.SetProtectedResponseB3\n" +
+	"\fSetProtected\x12 .kith.api.v1.SetProtectedRequest\x1a!.kith.api.v1.SetProtectedResponseB;\n" +
 	"\vkith.api.v1B\n" +
-	"ModesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"ModesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_modes_proto_rawDescOnce sync.Once

@@ -1089,8 +1089,8 @@ const file_kith_api_v1_nearby_proto_rawDesc = "" +
 	"\n" +
 	"SetFilters\x12$.kith.api.v1.SetNearbyFiltersRequest\x1a%.kith.api.v1.SetNearbyFiltersResponse\x12^\n" +
 	"\n" +
-	"GetFilters\x12$.kith.api.v1.GetNearbyFiltersRequest\x1a%.kith.api.v1.GetNearbyFiltersResponse\"\x03\x90\x02\x01B4\n" +
-	"\vkith.api.v1B\vNearbyProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"GetFilters\x12$.kith.api.v1.GetNearbyFiltersRequest\x1a%.kith.api.v1.GetNearbyFiltersResponse\"\x03\x90\x02\x01B<\n" +
+	"\vkith.api.v1B\vNearbyProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_nearby_proto_rawDescOnce sync.Once

@@ -999,8 +999,8 @@ const file_kith_api_v1_notices_proto_rawDesc = "" +
 	"\bMarkSeen\x12$.kith.api.v1.MarkActivitySeenRequest\x1a%.kith.api.v1.MarkActivitySeenResponse\x12`\n" +
 	"\n" +
 	"ListPeople\x12%.kith.api.v1.ListPersonNoticesRequest\x1a&.kith.api.v1.ListPersonNoticesResponse\"\x03\x90\x02\x01\x12g\n" +
-	"\x0eMarkPeopleSeen\x12).kith.api.v1.MarkPersonNoticesSeenRequest\x1a*.kith.api.v1.MarkPersonNoticesSeenResponseB5\n" +
-	"\vkith.api.v1B\fNoticesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x0eMarkPeopleSeen\x12).kith.api.v1.MarkPersonNoticesSeenRequest\x1a*.kith.api.v1.MarkPersonNoticesSeenResponseB=\n" +
+	"\vkith.api.v1B\fNoticesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_notices_proto_rawDescOnce sync.Once

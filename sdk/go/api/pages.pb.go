@@ -1264,9 +1264,9 @@ const file_kith_api_v1_pages_proto_rawDesc = "" +
 	"\aDecline\x12#.kith.api.v1.DeclineFollowerRequest\x1a$.kith.api.v1.DeclineFollowerResponse\x12Q\n" +
 	"\x06Remove\x12\".kith.api.v1.RemoveFollowerRequest\x1a#.kith.api.v1.RemoveFollowerResponse\x12W\n" +
 	"\tFollowers\x12!.kith.api.v1.ListFollowersRequest\x1a\".kith.api.v1.ListFollowersResponse\"\x03\x90\x02\x01\x12T\n" +
-	"\bFollowed\x12 .kith.api.v1.ListFollowedRequest\x1a!.kith.api.v1.ListFollowedResponse\"\x03\x90\x02\x01B3\n" +
+	"\bFollowed\x12 .kith.api.v1.ListFollowedRequest\x1a!.kith.api.v1.ListFollowedResponse\"\x03\x90\x02\x01B;\n" +
 	"\vkith.api.v1B\n" +
-	"PagesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"PagesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_pages_proto_rawDescOnce sync.Once

@@ -1504,8 +1504,8 @@ const file_kith_api_v1_payments_proto_rawDesc = "" +
 	"\x05Saved\x12$.kith.api.v1.SavedPaymentDataRequest\x1a%.kith.api.v1.SavedPaymentDataResponse\"\x03\x90\x02\x01\x12W\n" +
 	"\x06Forget\x12%.kith.api.v1.ForgetPaymentDataRequest\x1a&.kith.api.v1.ForgetPaymentDataResponse\x12W\n" +
 	"\vSetProvider\x12&.kith.api.v1.SetPaymentProviderRequest\x1a .kith.api.v1.PaymentProviderInfo\x12\\\n" +
-	"\vGetProvider\x12&.kith.api.v1.GetPaymentProviderRequest\x1a .kith.api.v1.PaymentProviderInfo\"\x03\x90\x02\x01B6\n" +
-	"\vkith.api.v1B\rPaymentsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\vGetProvider\x12&.kith.api.v1.GetPaymentProviderRequest\x1a .kith.api.v1.PaymentProviderInfo\"\x03\x90\x02\x01B>\n" +
+	"\vkith.api.v1B\rPaymentsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_payments_proto_rawDescOnce sync.Once

@@ -671,8 +671,8 @@ const file_kith_api_v1_people_proto_rawDesc = "" +
 	"\bLONG_AGO\x10\x042\xaa\x01\n" +
 	"\x06People\x12I\n" +
 	"\x03Get\x12\x1d.kith.api.v1.GetPeopleRequest\x1a\x1e.kith.api.v1.GetPeopleResponse\"\x03\x90\x02\x01\x12U\n" +
-	"\aPreview\x12!.kith.api.v1.PreviewPersonRequest\x1a\".kith.api.v1.PreviewPersonResponse\"\x03\x90\x02\x01B4\n" +
-	"\vkith.api.v1B\vPeopleProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\aPreview\x12!.kith.api.v1.PreviewPersonRequest\x1a\".kith.api.v1.PreviewPersonResponse\"\x03\x90\x02\x01B<\n" +
+	"\vkith.api.v1B\vPeopleProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_people_proto_rawDescOnce sync.Once

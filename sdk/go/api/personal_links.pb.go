@@ -555,8 +555,8 @@ const file_kith_api_v1_personal_links_proto_rawDesc = "" +
 	"\x06Revoke\x12&.kith.api.v1.RevokePersonalLinkRequest\x1a'.kith.api.v1.RevokePersonalLinkResponse\x12a\n" +
 	"\aResolve\x12'.kith.api.v1.ResolvePersonalLinkRequest\x1a(.kith.api.v1.ResolvePersonalLinkResponse\"\x03\x90\x02\x012i\n" +
 	"\x0eInvitePreviews\x12W\n" +
-	"\x03Get\x12$.kith.api.v1.GetInvitePreviewRequest\x1a%.kith.api.v1.GetInvitePreviewResponse\"\x03\x90\x02\x01B;\n" +
-	"\vkith.api.v1B\x12PersonalLinksProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x03Get\x12$.kith.api.v1.GetInvitePreviewRequest\x1a%.kith.api.v1.GetInvitePreviewResponse\"\x03\x90\x02\x01BC\n" +
+	"\vkith.api.v1B\x12PersonalLinksProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_personal_links_proto_rawDescOnce sync.Once

@@ -534,8 +534,8 @@ const file_kith_api_v1_pins_proto_rawDesc = "" +
 	"\x04Pins\x128\n" +
 	"\x03Pin\x12\x17.kith.api.v1.PinRequest\x1a\x18.kith.api.v1.PinResponse\x12>\n" +
 	"\x05Unpin\x12\x19.kith.api.v1.UnpinRequest\x1a\x1a.kith.api.v1.UnpinResponse\x12H\n" +
-	"\x04List\x12\x1c.kith.api.v1.ListPinsRequest\x1a\x1d.kith.api.v1.ListPinsResponse\"\x03\x90\x02\x01B2\n" +
-	"\vkith.api.v1B\tPinsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04List\x12\x1c.kith.api.v1.ListPinsRequest\x1a\x1d.kith.api.v1.ListPinsResponse\"\x03\x90\x02\x01B:\n" +
+	"\vkith.api.v1B\tPinsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_pins_proto_rawDescOnce sync.Once

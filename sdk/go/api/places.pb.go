@@ -700,8 +700,8 @@ const file_kith_api_v1_places_proto_rawDesc = "" +
 	"\x06Remove\x12\x1f.kith.api.v1.RemovePlaceRequest\x1a .kith.api.v1.RemovePlaceResponse\x12G\n" +
 	"\x03Get\x12\x1c.kith.api.v1.GetPlaceRequest\x1a\x1d.kith.api.v1.GetPlaceResponse\"\x03\x90\x02\x01\x12R\n" +
 	"\x06Around\x12 .kith.api.v1.AroundPlacesRequest\x1a!.kith.api.v1.AroundPlacesResponse\"\x03\x90\x02\x01\x12I\n" +
-	"\x03Own\x12\x1d.kith.api.v1.OwnPlacesRequest\x1a\x1e.kith.api.v1.OwnPlacesResponse\"\x03\x90\x02\x01B4\n" +
-	"\vkith.api.v1B\vPlacesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x03Own\x12\x1d.kith.api.v1.OwnPlacesRequest\x1a\x1e.kith.api.v1.OwnPlacesResponse\"\x03\x90\x02\x01B<\n" +
+	"\vkith.api.v1B\vPlacesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_places_proto_rawDescOnce sync.Once

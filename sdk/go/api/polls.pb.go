@@ -1142,9 +1142,9 @@ const file_kith_api_v1_polls_proto_rawDesc = "" +
 	"\x04Vote\x12\x1c.kith.api.v1.PollVoteRequest\x1a\x1d.kith.api.v1.PollVoteResponse\x12F\n" +
 	"\x05Close\x12\x1d.kith.api.v1.ClosePollRequest\x1a\x1e.kith.api.v1.ClosePollResponse\x12J\n" +
 	"\x04List\x12\x1d.kith.api.v1.ListPollsRequest\x1a\x1e.kith.api.v1.ListPollsResponse\"\x03\x90\x02\x01\x12N\n" +
-	"\x06Voters\x12\x1e.kith.api.v1.PollVotersRequest\x1a\x1f.kith.api.v1.PollVotersResponse\"\x03\x90\x02\x01B3\n" +
+	"\x06Voters\x12\x1e.kith.api.v1.PollVotersRequest\x1a\x1f.kith.api.v1.PollVotersResponse\"\x03\x90\x02\x01B;\n" +
 	"\vkith.api.v1B\n" +
-	"PollsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"PollsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_polls_proto_rawDescOnce sync.Once

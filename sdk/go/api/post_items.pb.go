@@ -309,8 +309,8 @@ const file_kith_api_v1_post_items_proto_rawDesc = "" +
 	"\x06on_web\x18\x14 \x01(\bR\x05onWeb\"X\n" +
 	"\x11ListPostsResponse\x12+\n" +
 	"\x05posts\x18\x01 \x03(\v2\x15.kith.api.v1.PostItemR\x05posts\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursorB7\n" +
-	"\vkith.api.v1B\x0ePostItemsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06cursor\x18\x02 \x01(\tR\x06cursorB?\n" +
+	"\vkith.api.v1B\x0ePostItemsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_post_items_proto_rawDescOnce sync.Once

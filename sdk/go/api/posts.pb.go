@@ -711,9 +711,9 @@ const file_kith_api_v1_posts_proto_rawDesc = "" +
 	"\x03Get\x12\x1b.kith.api.v1.GetPostRequest\x1a\x1c.kith.api.v1.GetPostResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\bAudience\x12 .kith.api.v1.PostAudienceRequest\x1a!.kith.api.v1.PostAudienceResponse\"\x03\x90\x02\x01\x12I\n" +
 	"\x06Change\x12\x1e.kith.api.v1.ChangePostRequest\x1a\x1f.kith.api.v1.ChangePostResponse\x12E\n" +
-	"\x04View\x12\x1d.kith.api.v1.ViewPostsRequest\x1a\x1e.kith.api.v1.ViewPostsResponseB3\n" +
+	"\x04View\x12\x1d.kith.api.v1.ViewPostsRequest\x1a\x1e.kith.api.v1.ViewPostsResponseB;\n" +
 	"\vkith.api.v1B\n" +
-	"PostsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"PostsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_posts_proto_rawDescOnce sync.Once

@@ -785,8 +785,8 @@ const file_kith_api_v1_premium_proto_rawDesc = "" +
 	"\n" +
 	"SetRenewal\x12%.kith.api.v1.SetPremiumRenewalRequest\x1a&.kith.api.v1.SetPremiumRenewalResponse\x12R\n" +
 	"\aRefresh\x12\".kith.api.v1.RefreshPremiumRequest\x1a#.kith.api.v1.RefreshPremiumResponse\x12L\n" +
-	"\x05Grant\x12 .kith.api.v1.GrantPremiumRequest\x1a!.kith.api.v1.GrantPremiumResponseB5\n" +
-	"\vkith.api.v1B\fPremiumProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x05Grant\x12 .kith.api.v1.GrantPremiumRequest\x1a!.kith.api.v1.GrantPremiumResponseB=\n" +
+	"\vkith.api.v1B\fPremiumProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_premium_proto_rawDescOnce sync.Once

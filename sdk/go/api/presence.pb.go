@@ -161,8 +161,8 @@ const file_kith_api_v1_presence_proto_rawDesc = "" +
 	"\x11SetStatusResponse\"\x0f\n" +
 	"\rStatusChanged2V\n" +
 	"\bPresence\x12J\n" +
-	"\tSetStatus\x12\x1d.kith.api.v1.SetStatusRequest\x1a\x1e.kith.api.v1.SetStatusResponseB6\n" +
-	"\vkith.api.v1B\rPresenceProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\tSetStatus\x12\x1d.kith.api.v1.SetStatusRequest\x1a\x1e.kith.api.v1.SetStatusResponseB>\n" +
+	"\vkith.api.v1B\rPresenceProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_presence_proto_rawDescOnce sync.Once

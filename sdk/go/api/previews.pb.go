@@ -439,8 +439,8 @@ const file_kith_api_v1_previews_proto_rawDesc = "" +
 	"\x03Set\x12\x1e.kith.api.v1.SetPreviewRequest\x1a\x1f.kith.api.v1.SetPreviewResponse\x12Z\n" +
 	"\bSettings\x12#.kith.api.v1.PreviewSettingsRequest\x1a$.kith.api.v1.PreviewSettingsResponse\"\x03\x90\x02\x01\x12]\n" +
 	"\n" +
-	"SetEnabled\x12&.kith.api.v1.SetPreviewsEnabledRequest\x1a'.kith.api.v1.SetPreviewsEnabledResponseB6\n" +
-	"\vkith.api.v1B\rPreviewsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"SetEnabled\x12&.kith.api.v1.SetPreviewsEnabledRequest\x1a'.kith.api.v1.SetPreviewsEnabledResponseB>\n" +
+	"\vkith.api.v1B\rPreviewsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_previews_proto_rawDescOnce sync.Once

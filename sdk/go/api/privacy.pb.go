@@ -1221,8 +1221,8 @@ const file_kith_api_v1_privacy_proto_rawDesc = "" +
 	"\aExplain\x12\".kith.api.v1.ExplainPrivacyRequest\x1a#.kith.api.v1.ExplainPrivacyResponse\"\x03\x90\x02\x01\x12>\n" +
 	"\x05Block\x12\x19.kith.api.v1.BlockRequest\x1a\x1a.kith.api.v1.BlockResponse\x12D\n" +
 	"\aUnblock\x12\x1b.kith.api.v1.UnblockRequest\x1a\x1c.kith.api.v1.UnblockResponse\x12Q\n" +
-	"\aBlocked\x12\x1f.kith.api.v1.ListBlockedRequest\x1a .kith.api.v1.ListBlockedResponse\"\x03\x90\x02\x01B5\n" +
-	"\vkith.api.v1B\fPrivacyProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\aBlocked\x12\x1f.kith.api.v1.ListBlockedRequest\x1a .kith.api.v1.ListBlockedResponse\"\x03\x90\x02\x01B=\n" +
+	"\vkith.api.v1B\fPrivacyProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_privacy_proto_rawDescOnce sync.Once

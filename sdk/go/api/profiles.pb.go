@@ -514,8 +514,8 @@ const file_kith_api_v1_profiles_proto_rawDesc = "" +
 	"\x06Change\x12!.kith.api.v1.ChangeProfileRequest\x1a\".kith.api.v1.ChangeProfileResponse\x12J\n" +
 	"\tClaimName\x12\x1d.kith.api.v1.ClaimNameRequest\x1a\x1e.kith.api.v1.ClaimNameResponse\x12G\n" +
 	"\bDropName\x12\x1c.kith.api.v1.DropNameRequest\x1a\x1d.kith.api.v1.DropNameResponse\x12H\n" +
-	"\x04Find\x12\x1c.kith.api.v1.FindNameRequest\x1a\x1d.kith.api.v1.FindNameResponse\"\x03\x90\x02\x01B6\n" +
-	"\vkith.api.v1B\rProfilesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04Find\x12\x1c.kith.api.v1.FindNameRequest\x1a\x1d.kith.api.v1.FindNameResponse\"\x03\x90\x02\x01B>\n" +
+	"\vkith.api.v1B\rProfilesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_profiles_proto_rawDescOnce sync.Once

@@ -1203,8 +1203,8 @@ const file_kith_api_v1_push_proto_rawDesc = "" +
 	"\vSetSettings\x12#.kith.api.v1.SetPushSettingsRequest\x1a$.kith.api.v1.SetPushSettingsResponse\x12V\n" +
 	"\rSetForeground\x12!.kith.api.v1.SetForegroundRequest\x1a\".kith.api.v1.SetForegroundResponse\x12S\n" +
 	"\fSetNotifyAll\x12 .kith.api.v1.SetNotifyAllRequest\x1a!.kith.api.v1.SetNotifyAllResponse\x12X\n" +
-	"\fGetNotifyAll\x12 .kith.api.v1.GetNotifyAllRequest\x1a!.kith.api.v1.GetNotifyAllResponse\"\x03\x90\x02\x01B2\n" +
-	"\vkith.api.v1B\tPushProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\fGetNotifyAll\x12 .kith.api.v1.GetNotifyAllRequest\x1a!.kith.api.v1.GetNotifyAllResponse\"\x03\x90\x02\x01B:\n" +
+	"\vkith.api.v1B\tPushProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_push_proto_rawDescOnce sync.Once

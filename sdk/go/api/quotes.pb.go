@@ -165,8 +165,8 @@ const file_kith_api_v1_quotes_proto_rawDesc = "" +
 	"\tgenerated\x18\b \x01(\bR\tgenerated\x12\x1b\n" +
 	"\tparent_id\x18\t \x01(\x04R\bparentId\x12\x12\n" +
 	"\x04post\x18\n" +
-	" \x01(\x04R\x04postB4\n" +
-	"\vkith.api.v1B\vQuotesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	" \x01(\x04R\x04postB<\n" +
+	"\vkith.api.v1B\vQuotesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_quotes_proto_rawDescOnce sync.Once

@@ -704,8 +704,8 @@ const file_kith_api_v1_reactions_proto_rawDesc = "" +
 	"\tReactions\x12>\n" +
 	"\x05React\x12\x19.kith.api.v1.ReactRequest\x1a\x1a.kith.api.v1.ReactResponse\x12R\n" +
 	"\x04List\x12!.kith.api.v1.ListReactionsRequest\x1a\".kith.api.v1.ListReactionsResponse\"\x03\x90\x02\x01\x12V\n" +
-	"\x06Actors\x12\".kith.api.v1.ReactionActorsRequest\x1a#.kith.api.v1.ReactionActorsResponse\"\x03\x90\x02\x01B7\n" +
-	"\vkith.api.v1B\x0eReactionsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x06Actors\x12\".kith.api.v1.ReactionActorsRequest\x1a#.kith.api.v1.ReactionActorsResponse\"\x03\x90\x02\x01B?\n" +
+	"\vkith.api.v1B\x0eReactionsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_reactions_proto_rawDescOnce sync.Once

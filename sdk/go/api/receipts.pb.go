@@ -1119,8 +1119,8 @@ const file_kith_api_v1_receipts_proto_rawDesc = "" +
 	"\aReaders\x12\x1b.kith.api.v1.ReadersRequest\x1a\x1c.kith.api.v1.ReadersResponse\"\x03\x90\x02\x01\x12M\n" +
 	"\n" +
 	"SetSharing\x12\x1e.kith.api.v1.SetSharingRequest\x1a\x1f.kith.api.v1.SetSharingResponse\x12I\n" +
-	"\aSharing\x12\x1b.kith.api.v1.SharingRequest\x1a\x1c.kith.api.v1.SharingResponse\"\x03\x90\x02\x01B6\n" +
-	"\vkith.api.v1B\rReceiptsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\aSharing\x12\x1b.kith.api.v1.SharingRequest\x1a\x1c.kith.api.v1.SharingResponse\"\x03\x90\x02\x01B>\n" +
+	"\vkith.api.v1B\rReceiptsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_receipts_proto_rawDescOnce sync.Once

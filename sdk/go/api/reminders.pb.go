@@ -509,8 +509,8 @@ const file_kith_api_v1_reminders_proto_rawDesc = "" +
 	"\tReminders\x12H\n" +
 	"\x03Set\x12\x1f.kith.api.v1.SetReminderRequest\x1a .kith.api.v1.SetReminderResponse\x12Q\n" +
 	"\x06Cancel\x12\".kith.api.v1.CancelReminderRequest\x1a#.kith.api.v1.CancelReminderResponse\x12R\n" +
-	"\x04List\x12!.kith.api.v1.ListRemindersRequest\x1a\".kith.api.v1.ListRemindersResponse\"\x03\x90\x02\x01B7\n" +
-	"\vkith.api.v1B\x0eRemindersProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04List\x12!.kith.api.v1.ListRemindersRequest\x1a\".kith.api.v1.ListRemindersResponse\"\x03\x90\x02\x01B?\n" +
+	"\vkith.api.v1B\x0eRemindersProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_reminders_proto_rawDescOnce sync.Once

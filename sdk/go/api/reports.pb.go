@@ -356,8 +356,8 @@ const file_kith_api_v1_reports_proto_rawDesc = "" +
 	"\auploads\x18\x05 \x03(\tR\auploads\"\x10\n" +
 	"\x0eReportsChanged2R\n" +
 	"\aReports\x12G\n" +
-	"\x04Send\x12\x1e.kith.api.v1.SendReportRequest\x1a\x1f.kith.api.v1.SendReportResponseB5\n" +
-	"\vkith.api.v1B\fReportsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04Send\x12\x1e.kith.api.v1.SendReportRequest\x1a\x1f.kith.api.v1.SendReportResponseB=\n" +
+	"\vkith.api.v1B\fReportsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_reports_proto_rawDescOnce sync.Once

@@ -467,8 +467,8 @@ const file_kith_api_v1_rights_proto_rawDesc = "" +
 	"\n" +
 	"DataRights\x12r\n" +
 	"\x0eGetRestriction\x12,.kith.api.v1.GetProcessingRestrictionRequest\x1a-.kith.api.v1.GetProcessingRestrictionResponse\"\x03\x90\x02\x01\x12m\n" +
-	"\x0eEndRestriction\x12,.kith.api.v1.EndProcessingRestrictionRequest\x1a-.kith.api.v1.EndProcessingRestrictionResponseB4\n" +
-	"\vkith.api.v1B\vRightsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x0eEndRestriction\x12,.kith.api.v1.EndProcessingRestrictionRequest\x1a-.kith.api.v1.EndProcessingRestrictionResponseB<\n" +
+	"\vkith.api.v1B\vRightsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_rights_proto_rawDescOnce sync.Once

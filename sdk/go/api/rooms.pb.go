@@ -2171,9 +2171,9 @@ const file_kith_api_v1_rooms_proto_rawDesc = "" +
 	"\bStatuses\x12 .kith.api.v1.RoomStatusesRequest\x1a!.kith.api.v1.RoomStatusesResponse\"\x03\x90\x02\x01\x12[\n" +
 	"\fSetAttribute\x12$.kith.api.v1.SetRoomAttributeRequest\x1a%.kith.api.v1.SetRoomAttributeResponse\x12Z\n" +
 	"\n" +
-	"Attributes\x12\".kith.api.v1.RoomAttributesRequest\x1a#.kith.api.v1.RoomAttributesResponse\"\x03\x90\x02\x01B3\n" +
+	"Attributes\x12\".kith.api.v1.RoomAttributesRequest\x1a#.kith.api.v1.RoomAttributesResponse\"\x03\x90\x02\x01B;\n" +
 	"\vkith.api.v1B\n" +
-	"RoomsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"RoomsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_rooms_proto_rawDescOnce sync.Once

@@ -579,8 +579,8 @@ const file_kith_api_v1_sanctions_proto_rawDesc = "" +
 	"\x04List\x12!.kith.api.v1.ListSanctionsRequest\x1a\".kith.api.v1.ListSanctionsResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\x06Appeal\x12\".kith.api.v1.AppealSanctionRequest\x1a#.kith.api.v1.AppealSanctionResponse\x12W\n" +
 	"\aHistory\x12#.kith.api.v1.SanctionHistoryRequest\x1a\".kith.api.v1.ListSanctionsResponse\"\x03\x90\x02\x01\x12K\n" +
-	"\x04Lift\x12 .kith.api.v1.LiftSanctionRequest\x1a!.kith.api.v1.LiftSanctionResponseB7\n" +
-	"\vkith.api.v1B\x0eSanctionsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04Lift\x12 .kith.api.v1.LiftSanctionRequest\x1a!.kith.api.v1.LiftSanctionResponseB?\n" +
+	"\vkith.api.v1B\x0eSanctionsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_sanctions_proto_rawDescOnce sync.Once

@@ -123,9 +123,9 @@ const file_kith_api_v1_saved_proto_rawDesc = "" +
 	"\x19OpenSavedMessagesResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId2f\n" +
 	"\rSavedMessages\x12U\n" +
-	"\x04Open\x12%.kith.api.v1.OpenSavedMessagesRequest\x1a&.kith.api.v1.OpenSavedMessagesResponseB3\n" +
+	"\x04Open\x12%.kith.api.v1.OpenSavedMessagesRequest\x1a&.kith.api.v1.OpenSavedMessagesResponseB;\n" +
 	"\vkith.api.v1B\n" +
-	"SavedProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"SavedProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_saved_proto_rawDescOnce sync.Once

@@ -1327,8 +1327,8 @@ const file_kith_api_v1_search_proto_rawDesc = "" +
 	"\aMembers\x12!.kith.api.v1.SearchMembersRequest\x1a\".kith.api.v1.SearchMembersResponse\"\x03\x90\x02\x01\x12L\n" +
 	"\bFrequent\x12\x1c.kith.api.v1.FrequentRequest\x1a\x1d.kith.api.v1.FrequentResponse\"\x03\x90\x02\x01\x12P\n" +
 	"\vSetFrequent\x12\x1f.kith.api.v1.SetFrequentRequest\x1a .kith.api.v1.SetFrequentResponse\x12Y\n" +
-	"\x0eForgetFrequent\x12\".kith.api.v1.ForgetFrequentRequest\x1a#.kith.api.v1.ForgetFrequentResponseB4\n" +
-	"\vkith.api.v1B\vSearchProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x0eForgetFrequent\x12\".kith.api.v1.ForgetFrequentRequest\x1a#.kith.api.v1.ForgetFrequentResponseB<\n" +
+	"\vkith.api.v1B\vSearchProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_search_proto_rawDescOnce sync.Once

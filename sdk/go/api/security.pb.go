@@ -507,8 +507,8 @@ const file_kith_api_v1_security_proto_rawDesc = "" +
 	"\fMANY_AT_ONCE\x10\x05\x12\x15\n" +
 	"\x11IMPOSSIBLE_TRAVEL\x10\x06\x12\x0f\n" +
 	"\vDATA_CENTRE\x10\a\x12\x10\n" +
-	"\fNEW_SIM_CARD\x10\bB6\n" +
-	"\vkith.api.v1B\rSecurityProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\fNEW_SIM_CARD\x10\bB>\n" +
+	"\vkith.api.v1B\rSecurityProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_security_proto_rawDescOnce sync.Once

@@ -1487,8 +1487,8 @@ const file_kith_api_v1_servicemessages_proto_rawDesc = "" +
 	"\x06Cancel\x12(.kith.api.v1.CancelServiceMessageRequest\x1a).kith.api.v1.CancelServiceMessageResponse\x12c\n" +
 	"\vGetSettings\x12&.kith.api.v1.GetServiceSettingsRequest\x1a'.kith.api.v1.GetServiceSettingsResponse\"\x03\x90\x02\x01\x12^\n" +
 	"\vSetSettings\x12&.kith.api.v1.SetServiceSettingsRequest\x1a'.kith.api.v1.SetServiceSettingsResponse\x12a\n" +
-	"\x0fSecurityNotices\x12#.kith.api.v1.SecurityNoticesRequest\x1a$.kith.api.v1.SecurityNoticesResponse\"\x03\x90\x02\x01B=\n" +
-	"\vkith.api.v1B\x14ServicemessagesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x0fSecurityNotices\x12#.kith.api.v1.SecurityNoticesRequest\x1a$.kith.api.v1.SecurityNoticesResponse\"\x03\x90\x02\x01BE\n" +
+	"\vkith.api.v1B\x14ServicemessagesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_servicemessages_proto_rawDescOnce sync.Once

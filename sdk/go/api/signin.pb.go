@@ -1756,8 +1756,8 @@ const file_kith_api_v1_signin_proto_rawDesc = "" +
 	"\aUseLink\x12\x1b.kith.api.v1.UseLinkRequest\x1a\x1c.kith.api.v1.UseLinkResponse\x12M\n" +
 	"\x06Finish\x12 .kith.api.v1.FinishSignInRequest\x1a!.kith.api.v1.FinishSignInResponse\x12J\n" +
 	"\x05Reset\x12\x1f.kith.api.v1.ResetSignInRequest\x1a .kith.api.v1.ResetSignInResponse\x12D\n" +
-	"\aRefresh\x12\x1b.kith.api.v1.RefreshRequest\x1a\x1c.kith.api.v1.RefreshResponseB4\n" +
-	"\vkith.api.v1B\vSigninProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\aRefresh\x12\x1b.kith.api.v1.RefreshRequest\x1a\x1c.kith.api.v1.RefreshResponseB<\n" +
+	"\vkith.api.v1B\vSigninProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_signin_proto_rawDescOnce sync.Once

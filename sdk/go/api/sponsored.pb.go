@@ -812,8 +812,8 @@ const file_kith_api_v1_sponsored_proto_rawDesc = "" +
 	"\x03Get\x12 .kith.api.v1.GetSponsoredRequest\x1a!.kith.api.v1.GetSponsoredResponse\x12S\n" +
 	"\x06Record\x12#.kith.api.v1.RecordSponsoredRequest\x1a$.kith.api.v1.RecordSponsoredResponse\x12Z\n" +
 	"\bGetTopic\x12#.kith.api.v1.GetChannelTopicRequest\x1a$.kith.api.v1.GetChannelTopicResponse\"\x03\x90\x02\x01\x12U\n" +
-	"\bSetTopic\x12#.kith.api.v1.SetChannelTopicRequest\x1a$.kith.api.v1.SetChannelTopicResponseB7\n" +
-	"\vkith.api.v1B\x0eSponsoredProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\bSetTopic\x12#.kith.api.v1.SetChannelTopicRequest\x1a$.kith.api.v1.SetChannelTopicResponseB?\n" +
+	"\vkith.api.v1B\x0eSponsoredProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_sponsored_proto_rawDescOnce sync.Once

@@ -743,9 +743,9 @@ const file_kith_api_v1_staff_proto_rawDesc = "" +
 	"\x05Roles\x12\x1e.kith.api.v1.StaffRolesRequest\x1a\x1f.kith.api.v1.StaffRolesResponse\"\x03\x90\x02\x01\x12J\n" +
 	"\x04List\x12\x1d.kith.api.v1.ListStaffRequest\x1a\x1e.kith.api.v1.ListStaffResponse\"\x03\x90\x02\x01\x12L\n" +
 	"\x03Set\x12!.kith.api.v1.SetStaffRolesRequest\x1a\".kith.api.v1.SetStaffRolesResponse\x12R\n" +
-	"\x05Grant\x12#.kith.api.v1.GrantStaffRolesRequest\x1a$.kith.api.v1.GrantStaffRolesResponseB3\n" +
+	"\x05Grant\x12#.kith.api.v1.GrantStaffRolesRequest\x1a$.kith.api.v1.GrantStaffRolesResponseB;\n" +
 	"\vkith.api.v1B\n" +
-	"StaffProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"StaffProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_staff_proto_rawDescOnce sync.Once

@@ -1112,8 +1112,8 @@ const file_kith_api_v1_stickers_proto_rawDesc = "" +
 	"\aInstall\x12&.kith.api.v1.InstallStickerPackRequest\x1a'.kith.api.v1.InstallStickerPackResponse\x12`\n" +
 	"\tUninstall\x12(.kith.api.v1.UninstallStickerPackRequest\x1a).kith.api.v1.UninstallStickerPackResponse\x12`\n" +
 	"\vClearRecent\x12'.kith.api.v1.ClearRecentStickersRequest\x1a(.kith.api.v1.ClearRecentStickersResponse\x12]\n" +
-	"\bTakeDown\x12'.kith.api.v1.TakeDownStickerPackRequest\x1a(.kith.api.v1.TakeDownStickerPackResponseB6\n" +
-	"\vkith.api.v1B\rStickersProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\bTakeDown\x12'.kith.api.v1.TakeDownStickerPackRequest\x1a(.kith.api.v1.TakeDownStickerPackResponseB>\n" +
+	"\vkith.api.v1B\rStickersProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_stickers_proto_rawDescOnce sync.Once

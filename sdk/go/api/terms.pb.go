@@ -404,9 +404,9 @@ const file_kith_api_v1_terms_proto_rawDesc = "" +
 	"\aversion\x18\x01 \x01(\rR\aversion2\x9d\x01\n" +
 	"\x05Terms\x12G\n" +
 	"\x03Get\x12\x1c.kith.api.v1.GetTermsRequest\x1a\x1d.kith.api.v1.GetTermsResponse\"\x03\x90\x02\x01\x12K\n" +
-	"\x06Accept\x12\x1f.kith.api.v1.AcceptTermsRequest\x1a .kith.api.v1.AcceptTermsResponseB3\n" +
+	"\x06Accept\x12\x1f.kith.api.v1.AcceptTermsRequest\x1a .kith.api.v1.AcceptTermsResponseB;\n" +
 	"\vkith.api.v1B\n" +
-	"TermsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"TermsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_terms_proto_rawDescOnce sync.Once

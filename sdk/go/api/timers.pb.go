@@ -922,8 +922,8 @@ const file_kith_api_v1_timers_proto_rawDesc = "" +
 	"\bSchedule\x12\x1c.kith.api.v1.ScheduleRequest\x1a\x1d.kith.api.v1.ScheduleResponse\x12\\\n" +
 	"\x0fChangeScheduled\x12#.kith.api.v1.ChangeScheduledRequest\x1a$.kith.api.v1.ChangeScheduledResponse\x12\\\n" +
 	"\x0fCancelScheduled\x12#.kith.api.v1.CancelScheduledRequest\x1a$.kith.api.v1.CancelScheduledResponse\x12O\n" +
-	"\tScheduled\x12\x1d.kith.api.v1.ScheduledRequest\x1a\x1e.kith.api.v1.ScheduledResponse\"\x03\x90\x02\x01B4\n" +
-	"\vkith.api.v1B\vTimersProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\tScheduled\x12\x1d.kith.api.v1.ScheduledRequest\x1a\x1e.kith.api.v1.ScheduledResponse\"\x03\x90\x02\x01B<\n" +
+	"\vkith.api.v1B\vTimersProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_timers_proto_rawDescOnce sync.Once

@@ -695,8 +695,8 @@ const file_kith_api_v1_translations_proto_rawDesc = "" +
 	"Transcribe\x12\x1e.kith.api.v1.TranscribeRequest\x1a\x1f.kith.api.v1.TranscribeResponse2b\n" +
 	"\n" +
 	"Processors\x12T\n" +
-	"\x04List\x12\".kith.api.v1.ListProcessorsRequest\x1a#.kith.api.v1.ListProcessorsResponse\"\x03\x90\x02\x01B:\n" +
-	"\vkith.api.v1B\x11TranslationsProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04List\x12\".kith.api.v1.ListProcessorsRequest\x1a#.kith.api.v1.ListProcessorsResponse\"\x03\x90\x02\x01BB\n" +
+	"\vkith.api.v1B\x11TranslationsProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_translations_proto_rawDescOnce sync.Once

@@ -2192,8 +2192,8 @@ const file_kith_api_v1_tribes_proto_rawDesc = "" +
 	"\rMembershipLog\x12!.kith.api.v1.MembershipLogRequest\x1a\".kith.api.v1.MembershipLogResponse\"\x03\x90\x02\x01\x12Z\n" +
 	"\vCreateGroup\x12$.kith.api.v1.CreateTribeGroupRequest\x1a%.kith.api.v1.CreateTribeGroupResponse\x12P\n" +
 	"\x06Groups\x12\x1f.kith.api.v1.TribeGroupsRequest\x1a .kith.api.v1.TribeGroupsResponse\"\x03\x90\x02\x01\x12Z\n" +
-	"\vRemoveGroup\x12$.kith.api.v1.RemoveTribeGroupRequest\x1a%.kith.api.v1.RemoveTribeGroupResponseB4\n" +
-	"\vkith.api.v1B\vTribesProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\vRemoveGroup\x12$.kith.api.v1.RemoveTribeGroupRequest\x1a%.kith.api.v1.RemoveTribeGroupResponseB<\n" +
+	"\vkith.api.v1B\vTribesProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_tribes_proto_rawDescOnce sync.Once

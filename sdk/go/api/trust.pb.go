@@ -1969,9 +1969,9 @@ const file_kith_api_v1_trust_proto_rawDesc = "" +
 	"\x05Level\x12\x15\n" +
 	"\x11LEVEL_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bDUE_SOON\x10\x01\x12\v\n" +
-	"\aOVERDUE\x10\x02B3\n" +
+	"\aOVERDUE\x10\x02B;\n" +
 	"\vkith.api.v1B\n" +
-	"TrustProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"TrustProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_trust_proto_rawDescOnce sync.Once

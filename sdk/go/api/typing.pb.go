@@ -242,8 +242,8 @@ const file_kith_api_v1_typing_proto_rawDesc = "" +
 	"\tUPLOADING\x10\x02\x12\b\n" +
 	"\x04IDLE\x10\x032E\n" +
 	"\x06Typing\x12;\n" +
-	"\x04Type\x12\x18.kith.api.v1.TypeRequest\x1a\x19.kith.api.v1.TypeResponseB4\n" +
-	"\vkith.api.v1B\vTypingProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"\x04Type\x12\x18.kith.api.v1.TypeRequest\x1a\x19.kith.api.v1.TypeResponseB<\n" +
+	"\vkith.api.v1B\vTypingProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_typing_proto_rawDescOnce sync.Once

@@ -211,9 +211,9 @@ const file_kith_api_v1_usage_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\x04R\x05limit\x12\x18\n" +
-	"\awarning\x18\x04 \x01(\bR\awarningB3\n" +
+	"\awarning\x18\x04 \x01(\bR\awarningB;\n" +
 	"\vkith.api.v1B\n" +
-	"UsageProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"UsageProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_usage_proto_rawDescOnce sync.Once

@@ -535,9 +535,9 @@ const file_kith_api_v1_vault_proto_rawDesc = "" +
 	"\x03Put\x12 .kith.api.v1.PutVaultItemRequest\x1a!.kith.api.v1.PutVaultItemResponse\x12E\n" +
 	"\x03Get\x12 .kith.api.v1.GetVaultItemRequest\x1a\x17.kith.api.v1.VaultEntry\"\x03\x90\x02\x01\x12J\n" +
 	"\x04List\x12\x1d.kith.api.v1.ListVaultRequest\x1a\x1e.kith.api.v1.ListVaultResponse\"\x03\x90\x02\x01\x12S\n" +
-	"\x06Delete\x12#.kith.api.v1.DeleteVaultItemRequest\x1a$.kith.api.v1.DeleteVaultItemResponseB3\n" +
+	"\x06Delete\x12#.kith.api.v1.DeleteVaultItemRequest\x1a$.kith.api.v1.DeleteVaultItemResponseB;\n" +
 	"\vkith.api.v1B\n" +
-	"VaultProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
+	"VaultProtoP\x01Z\x17kith.example/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (
 	file_kith_api_v1_vault_proto_rawDescOnce sync.Once

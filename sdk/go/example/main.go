@@ -13,7 +13,7 @@ import (
 	"os"
 	"sync"
 
-	kith "kith/sdk/go"
+	kith "kith.example/sdk/go"
 )
 
 func main() {

@@ -16,8 +16,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	kith "kith/sdk/go"
-	"kith/sdk/go/api"
+	kith "kith.example/sdk/go"
+	"kith.example/sdk/go/api"
 )
 
 type object = map[string]any

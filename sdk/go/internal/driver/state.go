@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	kith "kith/sdk/go"
+	kith "kith.example/sdk/go"
 )
 
 func (d *driver) state() object {
