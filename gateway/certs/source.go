@@ -45,6 +45,7 @@ const restartInterval = time.Hour
 type Source struct {
 	deps    Deps
 	tls     *tls.Config
+	tickets ticketKeys
 	current atomic.Pointer[certSet]
 	wake    chan struct{} // makes Run poll immediately
 
@@ -83,6 +84,8 @@ func New(config Config, deps Deps) (*Source, error) {
 	}
 	s.tls = &tls.Config{
 		GetCertificate: s.certificate,
+		WrapSession:    s.wrapSession,
+		UnwrapSession:  s.unwrapSession,
 		MinVersion:     tls.VersionTLS12,
 		// Restrict TLS 1.2 to non-CBC suites with forward secrecy, as in TLS 1.3.
 		CipherSuites: []uint16{

@@ -118,6 +118,40 @@ func TestSource_TicketsOutliveCertificate(t *testing.T) {
 	}
 }
 
+func TestSource_SessionResumesOnAnotherServer(t *testing.T) {
+	const day = 24 * time.Hour
+	files := newFiles(t)
+	otherFiles := newFiles(t)
+	goodPair(t, "chat.example.com").write(t, files)
+	goodPair(t, "chat.example.com").write(t, otherFiles)
+	now := time.Now()
+	start := func(files certs.Config, later time.Duration) net.Addr {
+		s, err := certs.New(files, certs.Deps{Now: func() time.Time { return now.Add(later) }})
+		must(t, err)
+		return serve(t, s.Config())
+	}
+	first := start(files, 0)
+	for name, c := range map[string]struct {
+		second  net.Addr
+		version uint16
+		resumes bool
+	}{
+		"the same certificate":   {start(files, 0), tls.VersionTLS13, true},
+		"a clock that is behind": {start(files, -day), tls.VersionTLS13, true},
+		"six days later":         {start(files, 6*day), tls.VersionTLS13, true},
+		"a retired key":          {start(files, 8*day), tls.VersionTLS13, false},
+		"another certificate":    {start(otherFiles, 0), tls.VersionTLS13, false},
+		"TLS 1.2":                {start(files, 0), tls.VersionTLS12, false},
+	} {
+		client := &tls.Config{InsecureSkipVerify: true, MaxVersion: c.version, ClientSessionCache: tls.NewLRUClientSessionCache(1)}
+		_, err := handshake(first, client)
+		must(t, err)
+		if state, err := handshake(c.second, client); err != nil || state.DidResume != c.resumes {
+			t.Errorf("%s: resumed = %t (%v), want %t", name, state.DidResume, err, c.resumes)
+		}
+	}
+}
+
 func TestSource_NoTLSWithoutCertificate(t *testing.T) {
 	s, err := certs.New(certs.Config{}, certs.Deps{})
 	must(t, err)
