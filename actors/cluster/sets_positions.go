@@ -20,6 +20,14 @@ func (s *setRouter) Replay(viewer entity.Caller, gone func() bool, ref entity.Re
 func (s *setRouter) Positions(viewer entity.Caller, gone func() bool, refs []entity.Ref, done func([]entity.Position)) {
 	t := s.table.Load()
 	parts := map[setBackend][]entity.Ref{}
+	if len(refs) > 0 && refs[0] == viewer.Ref() {
+		// An empty read confirms that a set knows of the user's presence, as in InitialPositions.
+		for _, b := range t.backends {
+			if c, ok := b.(*setClient); ok && c.state.Load() != clientIsolated {
+				parts[b] = nil
+			}
+		}
+	}
 	for _, ref := range refs {
 		b := t.backends[ref.Shard()]
 		parts[b] = append(parts[b], ref)

@@ -39,6 +39,13 @@ func (s *Server) serveCall(x *Exchange) *Problem {
 		return x.internalError()
 	}
 	x.Ctx.SetContentType(out.name)
+	if !x.AcceptsEncoding("gzip") {
+		return nil
+	}
+	if compressed := out.payload.Gzip(body, reply); compressed != nil {
+		x.Ctx.Response.Header.SetContentEncoding("gzip")
+		x.Ctx.SetBody(compressed)
+	}
 	return nil
 }
 

@@ -191,10 +191,11 @@ func (s *Session) pushUnsubscribe(name string, code uint32) {
 // announce queues a subscribe push with the channel's position. The caller holds mu.
 func (s *Session) announce(c *channel, epoch string) {
 	c.stage = stageKnown
-	s.push(&protocol.Push{
-		Channel:   s.hub.Registry.Channel(s.ref(c), s.caller.User),
-		Subscribe: &protocol.Subscribe{Recoverable: true, Positioned: true, Epoch: epoch, Offset: c.pos},
-	})
+	subscribe := &protocol.Subscribe{Recoverable: true, Positioned: true, Epoch: epoch, Offset: c.pos}
+	if s.lazy {
+		subscribe = &protocol.Subscribe{Offset: c.pos} // A client would send a recoverable position when it reconnects.
+	}
+	s.push(&protocol.Push{Channel: s.hub.Registry.Channel(s.ref(c), s.caller.User), Subscribe: subscribe})
 }
 
 // maxConnectingChannels limits a session's channels during the few milliseconds of connecting, when
@@ -274,6 +275,9 @@ func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool 
 	c.ending = e.IsLastFor(s.caller.Number)
 	sent := next && s.send(c, e, f)
 	s.behind = s.behind || !sent || c.ending
+	if sent && s.lazy {
+		s.tryCompact(c, 0) // All earlier events have been published, because this one is live.
+	}
 	return sent
 }
 
@@ -295,7 +299,7 @@ func (s *Session) addForEvent(e *entity.Event) *channel {
 func (s *Session) send(c *channel, e *entity.Event, f *wire.Frame) bool {
 	if c.stage == stageUnannounced {
 		epoch, known := s.hub.epochs.get(e.Ref)
-		if !known {
+		if !known && !s.lazy {
 			return false
 		}
 		s.announce(c, epoch)
@@ -334,7 +338,7 @@ func (s *Session) onUserEvent(e *entity.Event) {
 // position in the channel, the client could not recover events after a disconnect. If the conversation
 // turns out to be large, applyPosition removes the channel. The caller holds mu.
 func (s *Session) onJoined(ref entity.Ref) {
-	if s.find(ref) != nil || s.compactIndex(ref) >= 0 || len(s.channels) >= maxConnectingChannels {
+	if s.lazy || s.find(ref) != nil || s.compactIndex(ref) >= 0 || len(s.channels) >= maxConnectingChannels {
 		return
 	}
 	s.makeRoom(1, false)

@@ -317,15 +317,16 @@ func (s *Session) answer(id uint32, m *entity.Method, r entity.Result) {
 
 // appendResult appends the frame with the result of an rpc.
 func (s *Session) appendResult(dst []byte, id uint32, m *entity.Method, reply proto.Message) ([]byte, *entity.Error) {
-	out, err := s.dialect.AppendResult(s.protocol.Open(dst), id, reply)
+	// The results of commands are small, and compressing them would delay the next commit.
+	out, size, err := s.dialect.AppendResultFrame(dst, id, reply, s.compress && m.ReadOnly())
 	if err != nil {
 		s.hub.Log.Error("cannot encode reply", "method", m.Name, "error", err)
 		return dst, entity.ErrInternal
 	}
-	if len(out) > maxReplyBytes {
+	if size > maxReplyBytes {
 		return dst, errResponseTooLarge.With(maxReplyBytes)
 	}
-	return s.protocol.Close(out, len(dst)), nil
+	return out, nil
 }
 
 // submit reserves size bytes of request memory, submits the call and records its latency.

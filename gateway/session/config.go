@@ -23,7 +23,8 @@ type Backend interface {
 	// published.
 	Submit(c *entity.Call, done func(entity.Result))
 	// Positions reads the viewer's position in each log from the durable view, in the order of refs. It
-	// stops early if gone returns true.
+	// stops early if gone returns true. If refs starts with the viewer's own log, then all events
+	// that are addressed to the viewer and committed after the read will reach the hub.
 	Positions(viewer entity.Caller, gone func() bool, refs []entity.Ref, done func([]entity.Position))
 	// Replay reads up to limit events after the given seq from the durable view.
 	Replay(viewer entity.Caller, gone func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page))

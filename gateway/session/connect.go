@@ -2,6 +2,7 @@ package session
 
 import (
 	"encoding/json"
+	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -88,7 +89,7 @@ func (s *Session) onConnectVerified(cmd *protocol.Command, caller entity.Caller,
 		s.refuse(cmd.Id, errConnectingTooOften)
 		return
 	}
-	device, dialect, refusal := s.parseClientInfo(req)
+	info, dialect, refusal := s.parseClientInfo(req)
 	if refusal != nil {
 		s.refuse(cmd.Id, refusal)
 		return
@@ -97,10 +98,10 @@ func (s *Session) onConnectVerified(cmd *protocol.Command, caller entity.Caller,
 		Session: s, command: cmd.Id, token: lease.Expires, sent: req.Subs,
 	}
 	s.keyStatus.Store(lease.KeyStatus)
-	if !s.identify(caller, pol, dialect) {
+	if !s.identify(caller, pol, dialect, info.LazyChannels) {
 		return
 	}
-	s.connectDevice(lease, device, a.onRegistered)
+	s.connectDevice(lease, info.device(), a.onRegistered)
 }
 
 // connectDevice registers the user and device. Even with a valid token, it fails if the device was signed
@@ -132,12 +133,13 @@ func (s *Session) begin() bool {
 }
 
 // identify sets the session's caller. It returns false if the session has closed.
-func (s *Session) identify(caller entity.Caller, pol *policy.Policy, dialect wire.Dialect) bool {
+func (s *Session) identify(caller entity.Caller, pol *policy.Policy, dialect wire.Dialect, lazy bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.caller = caller
 	s.policy = pol
 	s.dialect = dialect
+	s.lazy = lazy
 	s.used = s.hub.Activity.Now() // Devices.Connect records this use.
 	s.out.budget = OutQueueBytes.Of(pol)
 	return s.state == connecting
@@ -153,16 +155,23 @@ type clientInfo struct {
 	NetworkType string `json:"network_type"`
 	Carrier     string `json:"carrier"`
 	Payload     string `json:"payload"`
+	// LazyChannels is set by a client that gets missed events from Dialogs.Sync. It is subscribed to a conversation only
+	// when the next event occurs, so connecting costs the same for any number of conversations.
+	LazyChannels bool `json:"lazy_channels"`
+}
+
+func (d *clientInfo) device() *pb.ConnectDeviceRequest {
+	return &pb.ConnectDeviceRequest{Model: d.Model, Os: d.OS, Sdk: d.SDK, App: d.App, NetworkType: d.NetworkType, Carrier: d.Carrier}
 }
 
 // parseClientInfo reads connect.data. If the client does not name its SDK there, the name and
 // version from the connect command are used.
-func (s *Session) parseClientInfo(req *protocol.ConnectRequest) (*pb.ConnectDeviceRequest, wire.Dialect, *entity.Error) {
+func (s *Session) parseClientInfo(req *protocol.ConnectRequest) (*clientInfo, wire.Dialect, *entity.Error) {
 	var d clientInfo
 	if len(req.Data) > 0 {
 		if err := json.Unmarshal(req.Data, &d); err != nil {
 			return nil, wire.Dialect{}, entity.ErrFieldInvalid.With("data",
-				"must be a JSON object with the optional string fields model, os, sdk, app, network_type, carrier and payload")
+				"must be a JSON object with the optional string fields model, os, sdk, app, network_type, carrier and payload, and the boolean lazy_channels")
 		}
 	}
 	if d.SDK == "" {
@@ -175,7 +184,7 @@ func (s *Session) parseClientInfo(req *protocol.ConnectRequest) (*pb.ConnectDevi
 	if err != nil {
 		return nil, dialect, entity.Public(err)
 	}
-	return &pb.ConnectDeviceRequest{Model: d.Model, Os: d.OS, Sdk: d.SDK, App: d.App, NetworkType: d.NetworkType, Carrier: d.Carrier}, dialect, nil
+	return &d, dialect, nil
 }
 
 // Centrifuge error codes that have no entity.Code equivalent.
@@ -240,7 +249,19 @@ func (a *connectAttempt) onRegistered(r entity.Result) {
 	if tooMany != nil {
 		tooMany.Disconnect(TooManySessions)
 	}
-	a.hub.backend.InitialPositions(a.caller, a.gone, a.clientPositions(), a.onInitialPositions)
+	a.readInitialPositions()
+}
+
+func (a *connectAttempt) readInitialPositions() {
+	if !a.lazy {
+		a.hub.backend.InitialPositions(a.caller, a.gone, a.clientPositions(), a.onInitialPositions)
+		return
+	}
+	own := a.hub.Registry.Channel(a.caller.Ref(), a.caller.User)
+	maps.DeleteFunc(a.sent, func(name string, _ *protocol.SubscribeRequest) bool { return name != own })
+	a.hub.backend.Positions(a.caller, a.gone, []entity.Ref{a.caller.Ref()}, func(all []entity.Position) {
+		a.onInitialPositions(entity.InitialPositions{Positions: all, More: true})
+	})
 }
 
 // admit applies the tenant's connection quota, and charges the session to the tenant's share of the node's

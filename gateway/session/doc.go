@@ -18,7 +18,7 @@
 //
 // The connect reply subscribes the client to the user's most recent conversations, and gives it the
 // positions to recover from after a disconnect. Most of these channels are up to date, and are stored in a
-// compact 8-byte form (compact.go).
+// compact 8-byte form (compact.go). A client that sets lazy_channels starts with only its user's channel.
 //
 // # Fan-out
 //

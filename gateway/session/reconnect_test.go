@@ -161,3 +161,27 @@ func damage(all []entity.Position) {
 		all[i] = entity.Position{Ref: p.Ref, Err: &entity.Error{Code: entity.Damaged, Msg: "the disk has damaged what is stored there"}}
 	}
 }
+
+func TestConnect_LazyChannels(t *testing.T) {
+	fx := newFixture(t)
+	busy := fx.conversation(5, 3, "ann")
+	quiet := fx.conversation(6, 1, "ann")
+	fc := fx.open(wire.JSON)
+	cmd := fc.connectCommand("ann", "c:5@1", "u:ann@0")
+	cmd.Connect.Data = []byte(`{"lazy_channels":true}`)
+	fc.send(cmd)
+	fx.settle()
+	expect(t, fc.got(), "connected u:ann@0+", "u:ann #1 UserCreated")
+
+	fx.say(busy, "one")
+	fx.say(busy, "two")
+	expect(t, fc.got(), "+c:5 @3", "c:5 #4 MessageSent", "c:5 #5 MessageSent")
+	if len(fc.session.channels) != 0 || len(fc.session.compact) != 1 {
+		t.Errorf("the session has %d full and %d compact channels, want 0 and 1", len(fc.session.channels), len(fc.session.compact))
+	}
+
+	fx.leave(quiet, "ann")
+	fx.settle()
+	fx.say(quiet, "after she has left")
+	expect(t, fc.got(), "+c:6 @1", "c:6 #2 MemberLeft", "-c:6 2000")
+}

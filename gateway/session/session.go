@@ -34,6 +34,7 @@ type Session struct {
 	hub       *Hub
 	conn      Conn
 	protocol  wire.Protocol
+	compress  bool                           // see EnableCompression
 	limited   atomic.Bool                    // see entity.Caller.Limited
 	due       atomic.Int64                   // earliest deadline for Tick, in Unix milliseconds
 	keyStatus atomic.Pointer[auth.KeyStatus] // status of the key that signed the session's token
@@ -45,6 +46,7 @@ type Session struct {
 	reading bool  // a logRead is in flight
 	stale   bool  // a recheck was requested during the in-flight read, so another read is needed
 	behind  bool  // a channel may lag, be unannounced or ending, or need a recheck
+	lazy    bool  // see clientInfo.LazyChannels
 	page    uint8 // page size of the next read, in events
 	dialect wire.Dialect
 	id      clientID
@@ -84,6 +86,10 @@ func (h *Hub) OpenSince(conn Conn, p wire.Protocol, accepted time.Time) *Session
 	h.metrics.sessions.Inc()
 	return s
 }
+
+// EnableCompression compresses the large results of queries. Call it before Receive, if the client has negotiated
+// permessage-deflate.
+func (s *Session) EnableCompression() { s.compress = true }
 
 // unlock releases mu, then notifies the connection of queued data and starts the next read if one is
 // needed. Use it instead of mu.Unlock after modifying the session.

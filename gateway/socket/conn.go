@@ -59,6 +59,7 @@ type conn struct {
 	proxied         bool   // the peer is a trusted proxy
 	insecure        bool   // the connection is remote and unencrypted, so it must not carry a token
 	writeClosed     bool   // we have closed our side of the stream
+	deflate         bool   // the client has negotiated permessage-deflate
 	pong            []byte // pending reply to the latest ping
 }
 
@@ -219,6 +220,10 @@ func (c *conn) upgrade(b []byte) (n int, open bool) {
 		}
 	}
 	c.openSession(u.Protocol)
+	if u.Deflate {
+		c.deflate = true
+		c.session.EnableCompression()
+	}
 	c.send(u.AppendResponse(nil))
 	return n, c.phase != phaseClosed
 }
@@ -297,6 +302,9 @@ func (c *conn) receive(b []byte) (n int, open bool) {
 
 // next decodes the next message of b. It returns the zero Message if none is complete.
 func (c *conn) next(b []byte, limit, most int) (m wire.Message, n int, err error) {
+	if c.deflate {
+		return c.nextInflated(b, limit, most)
+	}
 	if c.protocol != wire.Stream {
 		return c.frames.Next(b, limit, most)
 	}
@@ -304,6 +312,28 @@ func (c *conn) next(b []byte, limit, most int) (m wire.Message, n int, err error
 		m.Op = c.protocol.Opcode()
 	}
 	return m, n, err
+}
+
+// A small message can decompress to a thousand times its size. Beyond an ordinary ratio, decompression therefore counts
+// toward the ping rate limit, which allows 640 KiB per second.
+const (
+	freeCompressionRatio = 16
+	inflatedBytesPerPing = 64 << 10
+)
+
+// nextInflated is like next, but decompresses the message if necessary.
+func (c *conn) nextInflated(b []byte, limit, most int) (m wire.Message, n int, err error) {
+	m, n, err = c.frames.NextWithDeflate(b, limit, most)
+	if !m.Compressed || c.phase != phaseOpen {
+		return m, n, err
+	}
+	plain, size, err := c.loop.inflater.Inflate(m, limit, most)
+	excess := size - freeCompressionRatio*len(m.Data)
+	if excess > 0 && !c.allow(pingInterval*time.Duration(excess)/inflatedBytesPerPing) {
+		c.session.Disconnect(session.TooManyRequests)
+		c.abort()
+	}
+	return plain, n, err
 }
 
 // message handles a complete message. It returns false if the connection should be closed.
@@ -344,15 +374,20 @@ const (
 // answered, as RFC 6455 §5.5.3 allows. Incoming pongs share the limit, because nothing else restricts
 // them.
 func (c *conn) ping(m wire.Message) {
-	now := c.loop.server.cfg.Now().UnixMilli()
-	c.pinged = max(c.pinged, now) + pingInterval.Milliseconds()
-	if c.pinged > now+pingBurstWindow.Milliseconds() {
+	if !c.allow(pingInterval) {
 		c.session.Disconnect(session.TooManyPings)
 		return
 	}
 	if m.Op == wire.Ping {
 		c.pong = wire.AppendFrame(c.pong[:0], wire.Pong, m.Data)
 	}
+}
+
+// allow charges the ping rate limit and reports whether it is kept. One ping costs pingInterval.
+func (c *conn) allow(cost time.Duration) bool {
+	now := c.loop.server.cfg.Now().UnixMilli()
+	c.pinged = max(c.pinged, now) + cost.Milliseconds()
+	return c.pinged <= now+pingBurstWindow.Milliseconds()
 }
 
 // abort ignores whatever the client sends from now on, and gives it time to read the error.

@@ -11,6 +11,7 @@ import (
 
 	"kith/gateway/ratelimit"
 	"kith/gateway/session"
+	"kith/gateway/wire"
 )
 
 // A loop is one of gnet's event loops, with its connections.
@@ -34,6 +35,7 @@ type loop struct {
 	stalled         []*conn // connections whose sockets are full
 	spare           []*conn // the previous dirty list, emptied for reuse
 	plaintext       []byte  // a buffer for decrypted data
+	inflater        wire.Inflater
 	unauthenticated ratelimit.EvictionQueue[*conn]
 }
 

@@ -139,6 +139,19 @@ func (p Protocol) closeResult(dst []byte) []byte {
 	return dst
 }
 
+// resultRange returns the position of the data in the output of AppendResult.
+func (p Protocol) resultRange(reply []byte, id uint32) (start, end int) {
+	if p == JSON {
+		return len(p.openResult(nil, id, 0)), len(reply) - len(p.closeResult(nil))
+	}
+	const varints = 7 // the reply's length, and a tag and a value each for replyID, replyRPC and resultData
+	for range varints {
+		_, n := binary.Uvarint(reply[start:])
+		start += n
+	}
+	return start, len(reply)
+}
+
 // Field numbers of github.com/centrifugal/protocol v0.19.2, client.proto. A test compares
 // the output with the library's. All numbers are below 16, so each tag takes one byte.
 const (

@@ -40,6 +40,8 @@ type Upgrade struct {
 	// Protocol is the protocol that the client requested with a subprotocol, or else with
 	// `format=protobuf` or `cf_protocol=protobuf` in the query. The default is JSON.
 	Protocol Protocol
+	// Deflate is true if the connection uses the permessage-deflate extension (RFC 7692).
+	Deflate bool
 
 	subprotocol string // for the response; empty if there is none
 	accept      [28]byte
@@ -167,6 +169,7 @@ type upgradeHeaders struct {
 	length, encoding           singleHeader
 
 	connection, upgrade bool // whether "Connection: upgrade" and "Upgrade: websocket" were sent
+	deflate             bool
 	subprotocols        []string
 	forwardedFor        []string
 }
@@ -213,6 +216,9 @@ func (h *upgradeHeaders) add(line string) *UpgradeError {
 	case "x-forwarded-for":
 		h.forwardedFor = append(h.forwardedFor, value)
 		return nil
+	case "sec-websocket-extensions":
+		h.deflate = h.deflate || offersDeflate(value)
+		return nil
 	case "sec-websocket-protocol":
 		h.subprotocols = append(h.subprotocols, value)
 		return nil
@@ -246,6 +252,7 @@ func (u *Upgrade) negotiate(h *upgradeHeaders) *UpgradeError {
 	}
 	sum := sha1.Sum([]byte(h.key.value + webSocketGUID))
 	base64.StdEncoding.Encode(u.accept[:], sum[:])
+	u.Deflate = h.deflate
 	u.Host = h.host.value
 	u.Origin = h.origin.value
 	u.ForwardedFor = strings.Join(h.forwardedFor, ",")
@@ -291,6 +298,9 @@ func (u *Upgrade) AppendResponse(dst []byte) []byte {
 	if u.subprotocol != "" {
 		dst = append(dst, "\r\nSec-WebSocket-Protocol: "...)
 		dst = append(dst, u.subprotocol...)
+	}
+	if u.Deflate {
+		dst = append(dst, "\r\nSec-WebSocket-Extensions: "+deflateResponse...)
 	}
 	return append(dst, headerEnd...)
 }

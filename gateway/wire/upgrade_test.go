@@ -106,7 +106,7 @@ func TestUpgrade_Valid(t *testing.T) {
 		"two connection lines":        request(goodLine, "Connection: keep-alive", "+Connection: upgrade"),
 		"an upgrade list":             request(goodLine, "Upgrade: h2c , WebSocket"),
 		"no space after a colon":      request(goodLine, "Host:kith.example"),
-		"extensions, without them":    request(goodLine, "Sec-WebSocket-Extensions: permessage-deflate"),
+		"an unknown extension":        request(goodLine, "Sec-WebSocket-Extensions: x-webkit-deflate-frame"),
 		"an empty body":               request(goodLine, "Content-Length: 0"),
 	} {
 		if _, n, err := ParseUpgrade([]byte(req), testHeaderBytes); err != nil || n != len(req) {

@@ -29,6 +29,8 @@ const (
 	maskBit = 0x80
 	lenBits = 0x7F
 
+	compressedBit = 0x40 // RSV1, in the first frame of a message (RFC 7692 §6)
+
 	len16 = 126 // the length is in the next 2 bytes
 	len64 = 127 // the length is in the next 8 bytes
 
@@ -46,8 +48,9 @@ func (op Opcode) Control() bool { return op&0x8 != 0 }
 // A Message is a complete WebSocket message or a control frame. Data may alias the bytes
 // that were passed to Decoder.Next.
 type Message struct {
-	Op   Opcode // never Continuation, except in the zero Message
-	Data []byte // for a Close message, decode with CloseStatus
+	Op         Opcode // never Continuation, except in the zero Message
+	Data       []byte // for a Close message, decode with CloseStatus
+	Compressed bool   // pass the message to an Inflater
 }
 
 // CloseStatus returns the code and the reason of a Close message. The code is 0 if the peer
@@ -65,10 +68,11 @@ type Decoder struct{ partial *partialMessage }
 
 // partialMessage is a message whose last fragment has not arrived.
 type partialMessage struct {
-	op        Opcode
-	fragments int
-	data      []byte   // the fragments so far, unmasked
-	skipper   *skipper // set if the message is being skipped
+	op         Opcode
+	compressed bool
+	fragments  int
+	data       []byte   // the fragments so far, unmasked
+	skipper    *skipper // set if the message is being skipped
 }
 
 // size returns how many bytes of the message have arrived.
@@ -92,6 +96,16 @@ func (m *partialMessage) size() int {
 // soon as a frame header reveals its size. After any error other than *OversizeError, the connection must
 // be closed.
 func (d *Decoder) Next(b []byte, limit, most int) (m Message, n int, err error) {
+	return d.next(b, limit, most, false)
+}
+
+// NextWithDeflate is like Next, for a connection with permessage-deflate. It can return a compressed message that
+// exceeds limit.
+func (d *Decoder) NextWithDeflate(b []byte, limit, most int) (m Message, n int, err error) {
+	return d.next(b, limit, most, true)
+}
+
+func (d *Decoder) next(b []byte, limit, most int, deflate bool) (m Message, n int, err error) {
 	for {
 		if d.partial != nil && d.partial.skipper != nil && d.partial.skipper.within {
 			size, err := d.skip(b[n:], limit)
@@ -100,7 +114,7 @@ func (d *Decoder) Next(b []byte, limit, most int) (m Message, n int, err error) 
 				return Message{}, n, err
 			}
 		}
-		h, size, err := parseHeader(b[n:])
+		h, size, err := parseHeader(b[n:], deflate)
 		if err != nil || size == 0 {
 			return Message{}, n, err
 		}
@@ -181,24 +195,26 @@ func (d *Decoder) skip(b []byte, limit int) (n int, err error) {
 
 // header is the header of a frame.
 type header struct {
-	op     Opcode
-	fin    bool
-	length uint64
-	key    uint32 // little endian, as mask expects
+	op         Opcode
+	fin        bool
+	compressed bool
+	length     uint64
+	key        uint32 // little endian, as mask expects
 }
 
 // parseHeader reads the header of a frame and returns its size, or 0 if b does not contain
 // the whole length. The masking key may still be missing from b.
-func parseHeader(b []byte) (h header, size int, err error) {
+func parseHeader(b []byte, deflate bool) (h header, size int, err error) {
 	if len(b) < 2 {
 		return h, 0, nil
 	}
 	h.op = Opcode(b[0] & opBits)
 	h.fin = b[0]&finBit != 0
 	h.length = uint64(b[1] & lenBits)
+	h.compressed = deflate && b[0]&rsvBits == compressedBit && (h.op == Text || h.op == Binary)
 	switch {
-	case b[0]&rsvBits != 0:
-		return h, 0, protocolError("a reserved bit is set, but no extension was negotiated")
+	case b[0]&rsvBits != 0 && !h.compressed:
+		return h, 0, protocolError("a reserved bit is set, but no extension was negotiated for it")
 	case h.op > Binary && h.op < Close || h.op > Pong:
 		return h, 0, protocolError("the opcode %#x is reserved", uint8(h.op))
 	case b[1]&maskBit == 0:
@@ -249,6 +265,10 @@ func shortest(size int, length uint64) bool {
 // admit validates a frame against the protocol and the size limits. keep is false if the message must be
 // skipped.
 func (d *Decoder) admit(h header, limit, most int) (keep bool, err error) {
+	if h.compressed || d.partial != nil && d.partial.compressed { // A compressed message cannot be skipped.
+		most = min(most, maxCompressedBytes)
+		limit = most
+	}
 	size := d.partial.size()
 	switch {
 	case h.op.Control():
@@ -277,15 +297,15 @@ func (d *Decoder) take(h header, payload []byte) (Message, error) {
 	switch {
 	case h.op.Control():
 		if h.op == Close {
-			return Message{h.op, payload}, checkClose(payload)
+			return Message{Op: h.op, Data: payload}, checkClose(payload)
 		}
-		return Message{h.op, payload}, nil
+		return Message{Op: h.op, Data: payload}, nil
 	case h.fin && h.op != Continuation:
-		return whole(h.op, payload)
+		return whole(Message{Op: h.op, Data: payload, Compressed: h.compressed})
 	}
 
 	if d.partial == nil {
-		d.partial = &partialMessage{op: h.op}
+		d.partial = &partialMessage{op: h.op, compressed: h.compressed}
 	}
 	m := d.partial
 	m.fragments++
@@ -294,14 +314,15 @@ func (d *Decoder) take(h header, payload []byte) (Message, error) {
 		return Message{}, nil
 	}
 	d.partial = nil
-	return whole(m.op, m.data)
+	return whole(Message{Op: m.op, Data: m.data, Compressed: m.compressed})
 }
 
-func whole(op Opcode, data []byte) (Message, error) {
-	if op == Text && !utf8.Valid(data) {
+// whole validates a complete message.
+func whole(m Message) (Message, error) {
+	if m.Op == Text && !m.Compressed && !utf8.Valid(m.Data) {
 		return Message{}, errNotUTF8
 	}
-	return Message{op, data}, nil
+	return m, nil
 }
 
 // checkClose checks the payload of a close frame, which is empty or has a permitted code

@@ -45,7 +45,7 @@ func feed(stream []byte, limit int, chunks ...int) (r decodeResult) {
 				return r
 			}
 			if m.Op != Continuation {
-				r.messages = append(r.messages, Message{m.Op, bytes.Clone(m.Data)})
+				r.messages = append(r.messages, Message{Op: m.Op, Data: bytes.Clone(m.Data)})
 			}
 			held = held[n:]
 			if m.Op == Continuation {
@@ -76,7 +76,7 @@ func corruptFrame(frame []byte, set0, clear1 byte) []byte {
 	return frame
 }
 
-func said(op Opcode, s string) Message { return Message{op, []byte(s)} }
+func said(op Opcode, s string) Message { return Message{Op: op, Data: []byte(s)} }
 
 const testLimit = 1000
 
