@@ -12,6 +12,9 @@
 // A [Dialect] is the Protocol and [Payload] that a session uses. A [Frame] encodes an event once per
 // dialect for fan-out to many sessions.
 //
+// Large results can be compressed with [Dialect.AppendResultFrame] or [Payload.Gzip], and an [Inflater]
+// decompresses a client's messages.
+//
 // Append functions append to the caller's buffer. On the hot path, they allocate only to grow that buffer.
 // Decoding functions do not retain their input, except that a [Message] and an RPC's data may alias it.
 //
