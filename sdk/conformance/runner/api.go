@@ -58,8 +58,8 @@ func (s *server) callAs(ctx context.Context, id identity, method string, request
 // newUser returns an unused user ID. The server creates the user on their first call.
 func newUser(name string) string { return name + "_" + strings.ToLower(rand.Text()[:8]) }
 
-// createGroup creates an open group, owned by the first member, and waits until all members list it.
-func (s *server) createGroup(ctx context.Context, name string, members ...string) (chatID, error) {
+// startGroup creates an open group, owned by the first member. Chat lists show it a moment later.
+func (s *server) startGroup(ctx context.Context, name string, members ...string) (chatID, error) {
 	var group struct {
 		ID chatID `json:"conversation_id"`
 	}
@@ -71,14 +71,23 @@ func (s *server) createGroup(ctx context.Context, name string, members ...string
 			return 0, err
 		}
 	}
-	return group.ID, eventually(ctx, func() error {
+	return group.ID, nil
+}
+
+// createGroup is like startGroup, but waits until all members list the group.
+func (s *server) createGroup(ctx context.Context, name string, members ...string) (chatID, error) {
+	id, err := s.startGroup(ctx, name, members...)
+	if err != nil {
+		return 0, err
+	}
+	return id, eventually(ctx, func() error {
 		for _, user := range members {
 			chats, _, err := s.chats(ctx, user)
 			if err != nil {
 				return err
 			}
-			if !slices.ContainsFunc(chats, func(c chat) bool { return c.ID == group.ID }) {
-				return mismatch{"the chats of " + user, chats, group}
+			if !slices.ContainsFunc(chats, func(c chat) bool { return c.ID == id }) {
+				return mismatch{"the chats of " + user, chats, object{"includes": id}}
 			}
 		}
 		return nil

@@ -25,6 +25,8 @@ type message struct {
 	Seq                  uint64
 	Sender, Text, Status string
 	Error                struct{ Code string }
+	Receipt              string
+	Reactions            []object
 }
 
 // String returns the message as scenarios write it.

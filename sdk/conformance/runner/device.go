@@ -14,6 +14,7 @@ import (
 type device struct {
 	*driver
 	server    *server
+	link      *link
 	proxy     *proxy
 	dir, user string
 }
@@ -41,19 +42,35 @@ type timeline struct {
 	Messages []message
 }
 
-// newDevice returns a device with empty storage. The caller closes its proxy.
-func newDevice(d *driver, s *server, user string) (*device, error) {
+// newDevice returns a device with empty storage, which the caller must close. Its link leads to the proxy, which
+// re-encodes the traffic, or with bypassProxy straight to the server.
+func newDevice(ctx context.Context, d *driver, s *server, user string, bypassProxy bool) (*device, error) {
 	dir, err := os.MkdirTemp(s.dir, "device-")
 	if err != nil {
 		return nil, err
 	}
 	d.reset()
-	return &device{driver: d, server: s, proxy: newProxy(s, &d.trace), dir: dir, user: user}, nil
+	p := newProxy(s, &d.trace)
+	target := p.url
+	if bypassProxy {
+		target = s.urls.Load().HTTP
+	}
+	l, err := newLink(ctx, target, &d.trace)
+	if err != nil {
+		p.close()
+		return nil, err
+	}
+	return &device{driver: d, server: s, link: l, proxy: p, dir: dir, user: user}, nil
+}
+
+func (d *device) close() {
+	d.link.close()
+	d.proxy.close()
 }
 
 // open opens the client, with a fixed token unless args has other credentials.
 func (d *device) open(ctx context.Context, id identity, args object) error {
-	all := object{"url": d.proxy.url, "dir": d.dir}
+	all := object{"url": d.link.url, "dir": d.dir}
 	if args["token_url"] == nil && args["sign_in"] == nil {
 		all["token"] = d.proxy.issueToken(id)
 	}

@@ -135,6 +135,16 @@ func (d *driver) read(stdout io.Reader, replies chan<- reply) {
 	}
 }
 
+// signal sends a signal, such as STOP, to the process. Package syscall lacks that signal on Windows.
+func (d *driver) signal(ctx context.Context, name string) error {
+	if d.process == nil {
+		return errors.New("the driver is not running")
+	}
+	command := fmt.Sprintf("kill -%s %d", name, d.process.Process.Pid)
+	d.trace.add("%s", command)
+	return exec.CommandContext(ctx, "sh", "-c", command).Run()
+}
+
 // kill ends the process with SIGKILL.
 func (d *driver) kill() {
 	if d.process == nil {

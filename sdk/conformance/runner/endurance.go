@@ -10,14 +10,16 @@ import (
 )
 
 const (
-	messagesPerCut  = 50
-	messagesPerKill = 500
-	messagesPerRead = 40
-	enduranceChats  = 8
-	watchedChats    = 4  // The other chats have no open timeline until the end.
-	enduranceTail   = 40 // The size of timeline updates.
-	maxBacklog      = 40 // A sender pauses at this many unsent messages, so that faults spread over the traffic.
-	maxOutage       = 300 * time.Millisecond
+	messagesPerCut   = 50
+	cutsPerBlackHole = 4
+	cutsPerStall     = 32 // These black holes are left to stall detection, which takes 10 s.
+	messagesPerKill  = 500
+	messagesPerRead  = 40
+	enduranceChats   = 8
+	watchedChats     = 4  // The other chats have no open timeline until the end.
+	enduranceTail    = 40 // The size of timeline updates.
+	maxBacklog       = 40 // A sender pauses at this many unsent messages, so that faults spread over the traffic.
+	maxOutage        = 300 * time.Millisecond
 )
 
 // participant is one SDK in the endurance scenario. All participants send to the same chats concurrently.
@@ -34,11 +36,11 @@ func (s *suite) runEndurance(ctx context.Context, commands []string) (err error)
 	var users []string
 	chats := make([]chatID, enduranceChats)
 	for i, command := range commands {
-		d, err := newDevice(&driver{command: command}, s.server, newUser(fmt.Sprint("u", i)))
+		d, err := newDevice(ctx, &driver{command: command}, s.server, newUser(fmt.Sprint("u", i)), false)
 		if err != nil {
 			return err
 		}
-		defer d.proxy.close()
+		defer d.close()
 		defer d.kill()
 		all = append(all, &participant{device: d, random: rand.New(rand.NewPCG(*seed, uint64(i))), chats: chats, accepted: map[chatID]int{}})
 		users = append(users, d.user)
@@ -79,6 +81,8 @@ func (p *participant) sendAll(ctx context.Context, count, cuts, kills int) error
 	for i, lot := range p.random.Perm(count) {
 		var err error
 		switch {
+		case lot < cuts && lot%cutsPerBlackHole == 0:
+			err = p.sendIntoBlackHole(ctx, lot%cutsPerStall != 0)
 		case lot < cuts:
 			err = p.sendAndCut(ctx)
 		case lot < cuts+kills:
@@ -137,6 +141,20 @@ func (p *participant) sendAndCut(ctx context.Context) error {
 	return err
 }
 
+// sendIntoBlackHole silences the connection while the client awaits a reply. With reconnect, the app notices.
+func (p *participant) sendIntoBlackHole(ctx context.Context, reconnect bool) error {
+	if err := p.sendWithFault(ctx, holdReply, false); err != nil {
+		return err
+	}
+	p.link.blackHole()
+	p.proxy.repair()
+	if !reconnect {
+		return nil
+	}
+	_, err := p.call(ctx, "reconnect", nil)
+	return err
+}
+
 // sendAndKill kills the client while it awaits one message's reply and stores an extra message.
 // The extra message was never accepted, so it may arrive once or not at all.
 func (p *participant) sendAndKill(ctx context.Context) error {
@@ -181,8 +199,8 @@ func (p *participant) verify(ctx context.Context) error {
 		return mismatch{"outbox", s.Outbox, []any{}}
 	}
 	updates, err := p.checked()
-	fmt.Printf("endurance: %s matches the server after %d messages, %d cuts, %d kills and %d timeline updates\n",
-		p.name(), total, p.proxy.count("cuts", 0), p.kills, updates)
+	fmt.Printf("endurance: %s matches the server after %d messages, %d cuts, %d black holes, %d kills and %d timeline updates\n",
+		p.name(), total, p.proxy.count("cuts", 0), p.link.blackHoleCount(), p.kills, updates)
 	return err
 }
 

@@ -28,7 +28,8 @@ var (
 	timeout     = flag.Duration("timeout", time.Minute, "the longest wait for a reply or a condition")
 	messages    = flag.Int("messages", 1500, "the number of messages in the endurance scenario")
 	seed        = flag.Uint64("seed", 1, "the seed of the endurance scenario")
-	verbose     = flag.Bool("v", false, "list passed scenarios, and print a longer trace after a failure")
+	strictTimes = flag.Bool("strict-times", false, "allow no slack in time limits; needs an idle machine")
+	verbose     = flag.Bool("v", false, "list passed scenarios and measurements, and print a longer trace after a failure")
 )
 
 func main() {
@@ -51,6 +52,7 @@ func main() {
 type suite struct {
 	dir            string // Temporary.
 	server         *server
+	phoneServer    *server // For scenarios with `phone: true`.
 	passed, failed atomic.Int64
 }
 
@@ -74,15 +76,23 @@ func runSuite(commands []string) error {
 		return err
 	}
 	defer os.RemoveAll(s.dir)
-	if s.server, err = newServer(ctx, s.dir); err != nil {
+	if s.server, err = newServer(ctx, s.dir, smallPolicy); err != nil {
 		return err
 	}
 	defer s.server.kill()
+	if slices.ContainsFunc(scenarios, func(sc *scenario) bool { return sc.Phone }) {
+		s.phoneServer, err = newServer(ctx, s.dir, phonePolicy)
+		if err != nil {
+			return err
+		}
+		defer s.phoneServer.kill()
+	}
 
 	started := time.Now()
 	s.runScenarios(ctx, commands, scenarios)
 	if selected.MatchString("endurance") && ctx.Err() == nil {
-		s.report(fmt.Sprintf("endurance, seed %d", *seed), func() error { return s.runEndurance(ctx, commands) })
+		began := time.Now()
+		s.report(fmt.Sprintf("endurance, seed %d", *seed), began, s.runEndurance(ctx, commands))
 	}
 	summary := fmt.Sprintf("%d passed and %d failed in %.0fs", s.passed.Load(), s.failed.Load(), time.Since(started).Seconds())
 	if s.failed.Load() > 0 {
@@ -92,33 +102,67 @@ func runSuite(commands []string) error {
 	return ctx.Err()
 }
 
-// runScenarios runs each scenario with each driver. Workers reuse their processes, because a JVM starts slowly.
+// A job is one scenario for one driver command.
+type job struct {
+	*scenario
+	command string
+}
+
+// runScenarios runs each scenario with each driver. Timed scenarios mostly wait, so they have their own workers.
+// The load of the other scenarios can make a timed one fail, so it then runs once more, alone.
 func (s *suite) runScenarios(ctx context.Context, commands []string, scenarios []*scenario) {
 	var workers sync.WaitGroup
+	retries := make(chan job, len(commands)*len(scenarios))
 	for _, command := range commands {
-		queue := make(chan *scenario, len(scenarios))
+		timed := make(chan job, len(scenarios))
+		untimed := make(chan job, len(scenarios))
 		for _, sc := range scenarios {
-			queue <- sc
+			if sc.Timed {
+				timed <- job{sc, command}
+			} else {
+				untimed <- job{sc, command}
+			}
 		}
-		close(queue)
+		close(timed)
+		close(untimed)
 		for range *parallel {
-			workers.Go(func() {
-				d := &driver{command: command}
-				defer d.kill()
-				for sc := range queue {
-					if ctx.Err() == nil {
-						s.report(d.name()+" "+sc.Name, func() error { return s.runScenario(ctx, d, sc) })
-					}
-				}
-			})
+			workers.Go(func() { s.runJobs(ctx, timed, retries) })
+			workers.Go(func() { s.runJobs(ctx, untimed, nil) })
 		}
 	}
 	workers.Wait()
+	close(retries)
+	s.runJobs(ctx, retries, nil)
 }
 
-func (s *suite) report(name string, run func() error) {
-	started := time.Now()
-	if err := run(); err != nil {
+// runJobs runs jobs one at a time, and reuses the driver's process, because a JVM starts slowly.
+// Unless retries is nil, it receives the failed jobs.
+func (s *suite) runJobs(ctx context.Context, jobs <-chan job, retries chan<- job) {
+	d := &driver{}
+	defer d.kill()
+	for j := range jobs {
+		if ctx.Err() != nil {
+			return
+		}
+		if d.command != j.command {
+			d.kill()
+			d.command = j.command
+		}
+		name := d.name() + " " + j.Name
+		started := time.Now()
+		err := s.runScenario(ctx, d, j.scenario)
+		if err == nil || retries == nil {
+			s.report(name, started, err)
+			continue
+		}
+		summary, _, _ := strings.Cut(err.Error(), "\n")
+		fmt.Printf("will retry %s: %s\n", name, summary)
+		retries <- j
+	}
+}
+
+func (s *suite) report(name string, started time.Time, err error) {
+	if err != nil {
 		s.failed.Add(1)
 		fmt.Printf("FAIL %s\n    %s\n\n", name, strings.ReplaceAll(err.Error(), "\n", "\n    "))
 		return

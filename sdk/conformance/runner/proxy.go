@@ -47,13 +47,15 @@ func (f *fault) problem() string {
 	return encode(object{"code": f.Code, "reason": "future_reason", "params": object{"limit": "5"}, "detail": "injected by the proxy"})
 }
 
-// proxy is the network between one device and the server. It also plays the app's backend, which issues tokens.
+// proxy injects faults into the calls of one device. It also plays the app's backend, which issues tokens.
 type proxy struct {
 	url      string
 	server   *server
 	trace    *trace
 	listener *httptest.Server
 	upstream http.Transport
+	// heartbeats receives the time from the latest ping to a Push.SetForeground.
+	heartbeats chan time.Duration
 
 	mu          sync.Mutex // Guards the fields below.
 	conns       map[net.Conn]bool
@@ -68,6 +70,7 @@ type proxy struct {
 
 func newProxy(s *server, t *trace) *proxy {
 	p := &proxy{server: s, trace: t, conns: map[net.Conn]bool{}, repaired: make(chan struct{}), counts: map[string]int{}, tokenTTL: longTTL}
+	p.heartbeats = make(chan time.Duration, 1)
 	p.upstream.DisableKeepAlives = true // Otherwise the transport would retry some requests itself.
 	p.listener = httptest.NewUnstartedServer(p)
 	p.listener.Config.ConnState = func(conn net.Conn, state http.ConnState) {
@@ -117,6 +120,7 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, f.problem())
 		}
 	} else if method == "token" {
+		p.applyReplyFault(method)
 		fmt.Fprint(w, p.issueToken(identity{"main", r.FormValue("user"), sdkDevice}))
 	} else if err := p.forward(w, r, method); err != nil {
 		panic(http.ErrAbortHandler) // Closes the connection.
@@ -141,14 +145,20 @@ func (p *proxy) forward(w http.ResponseWriter, r *http.Request, method string) e
 		body = newerPayload(body, method, strings.Contains(res.Header.Get("Content-Type"), "json"))
 		res.Header.Del("Content-Length")
 	}
-	repaired := p.nextRepair()
-	if f := p.fire(method, dropReply, holdReply); f != nil && f.Action == holdReply {
-		<-repaired
-	}
+	p.applyReplyFault(method)
 	maps.Copy(w.Header(), res.Header)
 	w.WriteHeader(res.StatusCode)
 	_, err = w.Write(body)
 	return err
+}
+
+// applyReplyFault drops or holds an HTTP response, if a fault says so.
+func (p *proxy) applyReplyFault(method string) {
+	repaired := p.nextRepair()
+	f := p.fire(method, dropReply, holdReply)
+	if f != nil && f.Action == holdReply {
+		<-repaired
+	}
 }
 
 // uploadBody counts the bytes of an upload, and applies interrupt faults.

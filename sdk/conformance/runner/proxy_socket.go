@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/centrifugal/protocol"
@@ -20,6 +21,7 @@ type socket struct {
 	client, origin *websocket.Conn
 	isJSON         bool
 	methods        sync.Map // The methods of unanswered commands, by ID.
+	lastPing       atomic.Pointer[time.Time]
 
 	writing sync.Mutex // Guards batch and writes to client.
 	batch   []byte     // The next message to the client. Frames stay batched as the server sent them.
@@ -95,6 +97,12 @@ func (s *socket) onCommand(frame []byte) error {
 	}
 	s.trace.add("> %d %s %#q", command.Id, method, command.Rpc.GetData())
 	s.count(method, 1)
+	if ping := s.lastPing.Load(); ping != nil && method == "Push.SetForeground" {
+		select {
+		case s.heartbeats <- time.Since(*ping):
+		default:
+		}
+	}
 	switch f := s.fire(method, dropRequest, reject); {
 	case f == nil:
 		s.methods.Store(command.Id, method)
@@ -121,6 +129,9 @@ func (s *socket) onReply(frame []byte) error {
 	if reply.Id == 0 {
 		if pub := reply.Push.GetPub(); pub != nil {
 			s.trace.add("< event %d in %s", pub.Offset, reply.Push.Channel)
+		} else if reply.Push == nil {
+			s.trace.add("< ping")
+			s.lastPing.Store(new(time.Now()))
 		}
 		s.deliver(frame)
 		return nil

@@ -20,6 +20,8 @@ type scenario struct {
 	Checks    []string // Requirement numbers.
 	OwnServer bool     `yaml:"own_server"`
 	Account   bool
+	Phone     bool
+	Timed     bool
 	Steps     []step
 
 	file         string
@@ -89,24 +91,28 @@ func loadScenarios(dir string) (all []*scenario, err error) {
 // run is one execution of a scenario.
 type run struct {
 	*device
-	ctx     context.Context
-	vars    object
-	sockets []io.Closer // The connections of other users.
+	ctx      context.Context
+	vars     object
+	sockets  []io.Closer // The connections of other users.
+	groups   []chatID    // The groups that addPhoneChats created.
+	measured measurement
 }
 
 func (s *suite) runScenario(ctx context.Context, d *driver, sc *scenario) (err error) {
 	srv := s.server
-	if sc.OwnServer {
-		if srv, err = newServer(ctx, s.dir); err != nil {
+	if sc.Phone {
+		srv = s.phoneServer
+	} else if sc.OwnServer {
+		if srv, err = newServer(ctx, s.dir, smallPolicy); err != nil {
 			return err
 		}
 		defer srv.kill()
 	}
-	dev, err := newDevice(d, srv, newUser("ann"))
+	dev, err := newDevice(ctx, d, srv, newUser("ann"), sc.Phone)
 	if err != nil {
 		return err
 	}
-	defer dev.proxy.close()
+	defer dev.close()
 	r := &run{device: dev, ctx: ctx}
 	defer func() {
 		for _, conn := range r.sockets {
@@ -151,9 +157,15 @@ func (r *run) setUp(sc *scenario) (err error) {
 			return err
 		}
 	}
-	r.vars = object{"ann": r.user, "bob": bob, "cat": newUser("cat"), "account": account, "token_url": r.proxy.url + "/token?user=" + r.user}
+	r.vars = object{"ann": r.user, "bob": bob, "cat": newUser("cat"), "account": account}
+	r.vars["token_url"] = r.link.url + "/token?user=" + r.user
+	r.vars["bob_token_url"] = r.link.url + "/token?user=" + bob
 	r.vars["chat"], err = r.server.createGroup(r.ctx, "Club", bob, r.user)
-	return err
+	if err != nil || !sc.Phone {
+		return err
+	}
+	r.link.setSpeed(phoneRoundTrip, 0)
+	return r.addPhoneChats()
 }
 
 func (r *run) step(st step) error {

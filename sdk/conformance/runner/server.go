@@ -30,14 +30,6 @@ profile = "dev"
 keys.hs256 = "main.secret"
 push.fcm.key_file = "fcm.json"
 
-[tenants.main.policy]
-token_leeway = "0s"
-large_above = 6
-small_below = 5
-page_items = 20
-link_previews = false
-spam_detection = false
-
 [tenants.accounts]
 profile = "dev"
 accounts = "kith"
@@ -46,7 +38,20 @@ policy = { token_leeway = "0s", access_token_ttl = "3s" }
 [tenants.other]
 profile = "dev"
 keys.hs256 = "other.secret"
+
+[tenants.main.policy]
+token_leeway = "0s"
+link_previews = false
+spam_detection = false
 `
+
+// One of these policies is appended to serverConfig.
+const (
+	// smallPolicy lets scenarios reach the limits with little data.
+	smallPolicy = "large_above = 6\nsmall_below = 5\npage_items = 20"
+	// phonePolicy keeps the default limits, so that the measured traffic is realistic.
+	phonePolicy = "message_requests = false"
+)
 
 // longTTL is the default lifetime of a token. It outlasts every clock offset in the scenarios.
 const longTTL = 90 * 24 * time.Hour
@@ -72,7 +77,7 @@ var fcmKey = sync.OnceValue(func() string {
 	return encode(object{"project_id": "test", "client_email": "test@example.org", "token_uri": "https://127.0.0.1:1", "private_key": string(text)})
 })
 
-func newServer(ctx context.Context, parent string) (s *server, err error) {
+func newServer(ctx context.Context, parent, policy string) (s *server, err error) {
 	s = &server{secret: rand.Text() + rand.Text()}
 	if s.binary, err = filepath.Abs(*kithBinary); err != nil {
 		return nil, err
@@ -80,7 +85,7 @@ func newServer(ctx context.Context, parent string) (s *server, err error) {
 	if s.dir, err = os.MkdirTemp(parent, "server-"); err != nil {
 		return nil, err
 	}
-	files := map[string]string{"kith.toml": serverConfig, "main.secret": s.secret + "main", "other.secret": s.secret + "other", "fcm.json": fcmKey()}
+	files := map[string]string{"kith.toml": serverConfig + policy, "main.secret": s.secret + "main", "other.secret": s.secret + "other", "fcm.json": fcmKey()}
 	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600); err != nil {
 			return nil, err

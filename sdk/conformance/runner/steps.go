@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -27,8 +26,8 @@ type arguments struct {
 	fault
 	Chat                                      chatID
 	As, User, Tenant, Device, Text, Name, How string
-	Count, From, Members, Hours               int
-	Seconds                                   float64
+	Count, From, Members, Hours, Groups, Kbps int
+	Seconds, Slack                            float64
 	Request, Want, Error                      object
 
 	rest object // All arguments except chat, as, want and error.
@@ -41,6 +40,7 @@ var driverOps = map[string]bool{
 	"unwatch": true, "load_older": true, "mark_read": true, "edit": true, "delete": true, "enqueue": true, "typing": true,
 	"close": false, "sign_out": false, "open_direct": false, "retry": false, "discard": false, "flush": false, "watch_user": false,
 	"register_push": false, "create_group": false, "sign_in_methods": false, "storage_full": false,
+	"react": true, "accept": true, "decline": true, "reconnect": false, "set_foreground": false,
 }
 
 // actions run once.
@@ -53,16 +53,19 @@ var actions = map[string]stepFunc{
 	"download":  (*run).download,
 	"damage":    (*run).damage,
 	"kill":      infallible(func(r *run, _ arguments) { r.kill() }),
+	"suspend":   func(r *run, _ arguments) (object, error) { return nil, r.signal(r.ctx, "STOP") },
+	"resume":    func(r *run, _ arguments) (object, error) { return nil, r.signal(r.ctx, "CONT") },
 	"synced":    func(r *run, _ arguments) (object, error) { return nil, r.awaitSynced(r.ctx) },
 	"read_all":  func(r *run, a arguments) (object, error) { return nil, r.readAll(r.ctx, a.Chat) },
 
-	"server":  (*run).callServer,
-	"connect": (*run).connect,
-	"post":    (*run).post,
-	"flood":   (*run).flood,
-	"group":   (*run).group,
-	"back_up": func(r *run, _ arguments) (object, error) { return nil, r.server.backUp(r.ctx) },
-	"restore": func(r *run, _ arguments) (object, error) { return nil, r.server.restore(r.ctx) },
+	"server":         (*run).callServer,
+	"connect":        (*run).connect,
+	"post":           (*run).post,
+	"flood":          (*run).flood,
+	"post_to_groups": (*run).postToGroups,
+	"group":          (*run).group,
+	"back_up":        func(r *run, _ arguments) (object, error) { return nil, r.server.backUp(r.ctx) },
+	"restore":        func(r *run, _ arguments) (object, error) { return nil, r.server.restore(r.ctx) },
 	"crash_server": func(r *run, _ arguments) (object, error) {
 		r.server.kill()
 		return nil, r.server.start(r.ctx)
@@ -73,11 +76,20 @@ var actions = map[string]stepFunc{
 	"cut":           infallible(func(r *run, _ arguments) { r.proxy.cut(false) }),
 	"offline":       infallible(func(r *run, _ arguments) { r.proxy.cut(true) }),
 	"repair":        infallible(func(r *run, _ arguments) { r.proxy.repair() }),
+	"reset_traffic": infallible(func(r *run, _ arguments) { r.proxy.locked(func() { clear(r.proxy.counts) }) }),
 	"newer_server":  infallible(func(r *run, _ arguments) { r.proxy.locked(func() { r.proxy.newer = true }) }),
 	"short_tokens":  infallible(func(r *run, a arguments) { r.proxy.locked(func() { r.proxy.tokenTTL = a.duration() }) }),
 	"expire_tokens": infallible((*run).expireTokens),
 	"wait":          infallible(func(_ *run, a arguments) { time.Sleep(a.duration()) }),
 	"measure_rate":  (*run).measureRate,
+
+	"blackhole":        infallible(func(r *run, _ arguments) { r.link.blackHole() }),
+	"link":             infallible(func(r *run, a arguments) { r.link.setSpeed(a.duration(), 1000*a.Kbps) }),
+	"settle":           (*run).settle,
+	"measure":          infallible((*run).measure),
+	"expect_time":      (*run).expectTime,
+	"expect_bytes":     (*run).expectBytes,
+	"expect_heartbeat": (*run).expectHeartbeat,
 }
 
 // queries repeat until their result matches.
@@ -219,6 +231,14 @@ func (r *run) view(a arguments) (object, error) {
 	t := s.Timelines[a.Chat]
 	view := object{"messages": texts(t.Messages), "has_older": t.HasOlder, "typing": t.Typing}
 	maps.Copy(view, raw)
+	reactions := object{}
+	receipts := object{}
+	for _, m := range t.Messages {
+		reactions[m.Text] = m.Reactions
+		receipts[m.Text] = m.Receipt
+	}
+	view["reactions"] = reactions
+	view["receipts"] = receipts
 	maps.DeleteFunc(s.Online, func(_ string, online bool) bool { return !online })
 	view["online"] = slices.Sorted(maps.Keys(s.Online))
 	view["updates"], err = r.checked()
@@ -258,15 +278,10 @@ func (r *run) post(a arguments) (response object, err error) {
 }
 
 func (r *run) flood(a arguments) (object, error) {
-	var workers sync.WaitGroup
-	errs := make([]error, floodWorkers)
-	for i := range floodWorkers {
-		workers.Go(func() {
-			_, errs[i] = r.post(arguments{Chat: a.Chat, Text: fmt.Sprint("flood", i), Count: (a.Count + i) / floodWorkers})
-		})
-	}
-	workers.Wait()
-	return nil, cmp.Or(errs...)
+	return nil, concurrently(floodWorkers, func(i int) error {
+		_, err := r.post(arguments{Chat: a.Chat, Text: fmt.Sprint("flood", i), Count: (a.Count + i) / floodWorkers})
+		return err
+	})
 }
 
 func (r *run) group(a arguments) (_ object, err error) {

@@ -10,6 +10,8 @@ requirements:
   C9: Errors are typed, and have the server's code, reason and params.
   C10: registerPush registers the device's push token.
   C11: The app can observe events.
+  C12: Message requests are marked, and are not counted as unread. The app can accept or decline them.
+  C13: Encrypted chats are marked. Without encryption, sending there fails with encryption_required, and no plaintext leaves the device.
 
 scenarios:
   - name: list
@@ -143,3 +145,31 @@ scenarios:
       - start
       - register_push: {token: $ann}
       - expect_server: {user: $ann, device: phone, method: Push.Get, want: {registered: FCM}}
+
+  - name: message-requests
+    checks: [C12]
+    steps:
+      - start
+      - server: {user: $cat, method: Directs.Open, request: {user_id: $ann}, as: spam}
+      - post: {user: $cat, chat: $spam.conversation_id, text: unwanted}
+      - expect: {requests: [$spam.conversation_id], unread_count: 0}
+      - decline: {chat: $spam.conversation_id}
+      - expect: {requests: [], chats: [{title: Club}]}
+      - server: {method: Directs.Open, request: {user_id: $ann}, as: direct}
+      - post: {chat: $direct.conversation_id, text: hello}
+      - expect: {requests: [$direct.conversation_id], unread_count: 0}
+      - accept: {chat: $direct.conversation_id}
+      - expect: {requests: [], unread_count: 1, chats: {includes: {last_text: hello}}}
+      - synced
+
+  - name: encrypted
+    checks: [C13]
+    steps:
+      - server: {user: $ann, method: Groups.Create, request: {name: Secret, encrypted: true}, as: secret}
+      - start
+      - expect: {chats: {includes: {title: Secret, encrypted: true}}}
+      - expect: {chats: {includes: {title: Club, encrypted: false}}}
+      - send: {chat: $secret.conversation_id, text: private, error: {code: invalid, reason: encryption_required}}
+      - send_file: {chat: $secret.conversation_id, bytes: 1000, error: {code: invalid, reason: encryption_required}}
+      - flush
+      - expect_traffic: {Messages.Send: 0, upload: 0}
