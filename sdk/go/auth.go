@@ -46,7 +46,7 @@ func OpenAuth(opts AuthOptions) (*Auth, error) {
 	if opts.Storage == nil {
 		return nil, newError(CodeInvalid, "AuthOptions.Storage is required")
 	}
-	a := &Auth{opts: opts, http: transport.HTTP{URL: strings.TrimSuffix(opts.URL, "/"), Client: newHTTPClient(opts.TLS)}}
+	a := &Auth{opts: opts, http: transport.HTTP{URL: strings.TrimSuffix(opts.URL, "/"), Client: newHTTPClient(withSessionCache(opts.TLS))}}
 	values, err := opts.Storage.Read(authKey)
 	if err != nil {
 		return nil, storageError(err)

@@ -64,12 +64,24 @@ func (c *Client) call(ctx context.Context, method api.MethodInfo, req, resp prot
 	if method.HTTPOnly || method.Always && c.Status().Get() == Connecting {
 		return c.withHTTP(timed, func(h transport.HTTP) error { return h.Call(timed, method.Name, req, resp) })
 	}
+	return c.callSocket(ctx, method, req, resp)
+}
+
+func (c *Client) callSocket(ctx context.Context, method api.MethodInfo, req, resp proto.Message) error {
+	if ctx.Value(ownTraffic{}) == nil {
+		release := c.holdConnection()
+		defer release()
+	}
 	conn, err := c.awaitConnection(ctx)
 	if err != nil {
 		return err
 	}
+	timed, cancel := context.WithTimeout(ctx, max(callTimeout, 2*c.currentStallLimit()))
+	defer cancel()
 	err = conn.Call(timed, method.Name, req, resp)
-	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+	if err == nil {
+		c.onResponse()
+	} else if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		conn.Close() // The connection is probably dead.
 	}
 	return err
@@ -147,6 +159,19 @@ func (c *Client) OpenDirect(ctx context.Context, userID string) (chatID uint64, 
 	}
 	resp, err := Call(ctx, c, api.DirectsOpen, &api.OpenDirectRequest{UserId: userID})
 	return resp.GetConversationId(), err
+}
+
+// Accept accepts a message request. It needs a connection. See Chat.IsRequest.
+func (c *Client) Accept(ctx context.Context, chatID uint64) error {
+	_, err := Call(ctx, c, api.DirectsAccept, &api.AcceptDirectRequest{ConversationId: chatID})
+	return err
+}
+
+// Decline removes a message request, without notifying its sender. It needs a connection, and fails with the reason
+// "not_message_request" for an accepted chat.
+func (c *Client) Decline(ctx context.Context, chatID uint64) error {
+	_, err := Call(ctx, c, api.DirectsDecline, &api.DeclineDirectRequest{ConversationId: chatID})
+	return err
 }
 
 // Edit replaces a message's content. It needs a connection. See [Text].

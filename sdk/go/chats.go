@@ -27,16 +27,22 @@ type Chat struct {
 	Unread      int             // 9,999 means 9,999 or more
 	LastMessage *Message        // nil if there is none
 	Dialog      *api.DialogItem // the type, settings, read markers and more
+	IsRequest   bool            // a message request; see Client.Accept and Client.Decline
+	Encrypted   bool            // end-to-end encrypted, so sending fails with the reason "encryption_required"
 }
 
 // Chats returns the chat list: pinned chats first, and then the most recent. It includes archived and hidden chats
-// and message requests. To separate them, check Dialog.Settings and Dialog.Side.
+// and message requests. To separate them, check Dialog.Settings and IsRequest.
 func (c *Client) Chats() Observable[[]Chat] {
 	return Observable[[]Chat]{c, c.ctx, &c.chatsChanged, func() (list []Chat) {
 		for _, ch := range c.sortedChats() {
 			if d := ch.dialog; !d.GetState().GetDeleted() {
 				title := cmp.Or(d.GetInfo().GetName(), ch.peerName, titleUser(d))
-				list = append(list, Chat{d.ConversationId, title, int(d.GetState().GetUnread()), ch.lastMessage(), d})
+				last := ch.lastMessage()
+				if last != nil {
+					last.Receipt = ch.receiptOf(last, c.owner.User)
+				}
+				list = append(list, Chat{d.ConversationId, title, int(d.GetState().GetUnread()), last, d, isRequest(d), d.GetInfo().GetEncrypted()})
 			}
 		}
 		return list
@@ -82,6 +88,7 @@ func (c *Client) chatChanged(id uint64) {
 		limit = maxOpenMessages
 		c.matchSent(id, v)
 		v.changed.notify()
+		c.needReactions.fire()
 	}
 	if ch := c.chats[id]; ch != nil {
 		ch.trim(limit)
@@ -93,6 +100,7 @@ func (c *Client) chatChanged(id uint64) {
 // dropChat removes a chat from memory and from the storage. c.mu must be held.
 func (c *Client) dropChat(id uint64) {
 	delete(c.chats, id)
+	delete(c.announced, id)
 	if v := c.views[id]; v != nil {
 		v.acknowledged = nil
 		clear(v.ids)

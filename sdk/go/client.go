@@ -45,6 +45,11 @@ type Options struct {
 	GetToken func(context.Context) (string, error)
 	// Auth provides tokens from Kith's built-in sign-in.
 	Auth *Auth
+	// UserID is the expected user, and is optional. With it, Open returns that user's stored data without waiting for
+	// GetToken. A token for another user fails with the reason "session_mismatch", and leaves the data untouched.
+	UserID string
+	// StayConnected keeps the connection open in the background, for example for calls. See [Client.SetForeground].
+	StayConnected bool
 
 	// Storage holds the cache and the outbox. The default is in memory, and is lost on exit. A token for another
 	// user erases the cache, and sets the outbox aside until its user returns. The caller closes it after closing the client.
@@ -54,7 +59,7 @@ type Options struct {
 	OnError func(*Error)
 
 	App       string           // the program's name in the user's list of devices
-	TLS       *tls.Config      // nil uses the system's defaults
+	TLS       *tls.Config      // nil uses the system's defaults; a session cache is added if it has none
 	MaxOutbox int              // the maximum number of pending and failed items; default 1,000
 	Now       func() time.Time // default time.Now
 	// MinBackoff and MaxBackoff bound the delay before a retry. The defaults are 500 ms and 20 s.
@@ -66,7 +71,7 @@ type Status string
 
 // The values of [Client.Status].
 const (
-	Connecting Status = "connecting" // offline, and trying to connect
+	Connecting Status = "connecting" // offline: trying to connect, or in the background
 	Syncing    Status = "syncing"    // connected, and fetching missed changes
 	Online     Status = "online"     // connected and up to date
 	SignedOut  Status = "signed_out" // stopped; sign in again, and open a new client
@@ -84,7 +89,8 @@ type Client struct {
 	store   store
 	revoked atomic.Pointer[revocation]
 
-	needSync, needSend, needSave, needHistory, needSubscribe trigger
+	needSync, needSend, needSave, needHistory, needSubscribe        trigger
+	needConnect, needPause, needReport, needReactions, needDelivery trigger
 
 	mu         sync.Mutex // guards the fields below, and everything that they point to
 	status     Status
@@ -99,9 +105,12 @@ type Client struct {
 	views      map[uint64]*view
 	watched    map[string]*watchedUser
 	listeners  map[chan Event]bool
+	announced  map[uint64][]uint64 // by chat, the latest seqs that the listeners received, in ascending order
+	hasSynced  bool
 	syncing    bool
 	duringSync []Event // live events, which may be newer than the running sync's responses
 	unsaved    changes
+	lifecycle
 
 	statusChanged, chatsChanged, outboxChanged notifier
 }
@@ -117,10 +126,7 @@ func Open(ctx context.Context, opts Options) (*Client, error) {
 		c.cancel()
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, openTokenTimeout)
-	defer cancel()
-	// If GetToken fails, the app still needs a client to call SignOut.
-	if _, err := c.token(ctx); hasCode(err, CodeUnauthorized) && opts.GetToken == nil {
+	if err := c.identifyOwner(ctx); err != nil {
 		c.cancel()
 		return nil, err
 	}
@@ -128,7 +134,29 @@ func Open(ctx context.Context, opts Options) (*Client, error) {
 	c.workers.Go(c.stayConnected)
 	c.workers.Go(c.saveChanges)
 	c.workers.Go(c.runTimers)
+	c.workers.Go(func() { c.work(c.ctx, c.needPause, flushPollInterval, c.pauseIfFlushed) })
 	return c, nil
+}
+
+// identifyOwner decides whose data a new client shows.
+func (c *Client) identifyOwner(ctx context.Context) error {
+	if c.opts.UserID != "" && c.opts.GetToken != nil {
+		if c.owner.User == c.opts.UserID {
+			return nil
+		}
+		err := c.setOwner(identity{unknownTenant, c.opts.UserID})
+		if hasCode(err, CodeStorage) {
+			return err
+		}
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, openTokenTimeout)
+	defer cancel()
+	_, err := c.token(ctx)
+	if hasCode(err, CodeUnauthorized) && c.opts.GetToken == nil {
+		return err
+	}
+	return nil // If GetToken fails, the app still needs a client to call SignOut.
 }
 
 func (o *Options) normalize() error {
@@ -148,6 +176,7 @@ func (o *Options) normalize() error {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	o.TLS = withSessionCache(o.TLS)
 	o.URL = strings.TrimSuffix(o.URL, "/")
 	o.MaxOutbox = cmp.Or(o.MaxOutbox, defaultMaxOutbox)
 	o.MinBackoff = cmp.Or(o.MinBackoff, defaultMinBackoff)
@@ -161,18 +190,29 @@ func newClient(opts Options) *Client {
 		tokens:   tokenCache{lock: make(chan struct{}, 1), current: opts.Token},
 		store:    store{Storage: opts.Storage, moved: map[string][]byte{}},
 		needSync: newTrigger(), needSend: newTrigger(), needSave: newTrigger(), needHistory: newTrigger(), needSubscribe: newTrigger(),
-		chats: map[uint64]*chat{}, views: map[uint64]*view{},
+		needConnect: newTrigger(), needPause: newTrigger(), needReport: newTrigger(), needReactions: newTrigger(), needDelivery: newTrigger(),
+		lifecycle: lifecycle{stallLimit: minStallLimit, cancelAttempt: func() {}},
+		chats:     map[uint64]*chat{}, views: map[uint64]*view{}, announced: map[uint64][]uint64{},
 		watched: map[string]*watchedUser{}, listeners: map[chan Event]bool{}, unsaved: changes{}, lastSent: map[uint64]uint64{},
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
 }
 
+// withSessionCache returns a copy of config that resumes TLS sessions, so that a reconnect needs no certificates.
+func withSessionCache(config *tls.Config) *tls.Config {
+	config = cmp.Or(config.Clone(), &tls.Config{})
+	if config.ClientSessionCache == nil {
+		config.ClientSessionCache = tls.NewLRUClientSessionCache(0)
+	}
+	return config
+}
+
 func newHTTPClient(config *tls.Config) *http.Client {
 	return &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, IdleConnTimeout: callTimeout}}
 }
 
-// UserID returns the signed-in user's ID. It is empty if the device has never had a token.
+// UserID returns the signed-in user's ID. It is empty if Options.UserID is, and the device has never had a token.
 func (c *Client) UserID() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

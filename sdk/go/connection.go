@@ -23,8 +23,9 @@ const (
 // A session is one connection.
 type session struct {
 	*Client
-	conn     *transport.Conn
-	explicit map[string]bool // the channels that updateSubscriptions has subscribed to
+	conn          *transport.Conn
+	explicit      map[string]bool // the channels that updateSubscriptions has subscribed to
+	reactionBatch int             // the messages per Reactions.List
 }
 
 // stayConnected reconnects until the client stops.
@@ -32,11 +33,13 @@ func (c *Client) stayConnected() {
 	defer c.eraseIfRevoked()
 	var known map[string]transport.Position
 	var lastCode Code
-	for failures := 0; c.ctx.Err() == nil; c.backOff(c.ctx, &failures) {
-		token, err := c.token(c.ctx)
+	failures := 0
+	for ctx, ok := c.nextAttempt(); ok; ctx, ok = c.nextAttempt() {
+		token, err := c.token(ctx)
 		if err == nil {
 			var synced bool
-			if synced, err = c.connect(token, &known); synced {
+			synced, err = c.connect(ctx, token, &known)
+			if synced {
 				failures = 0
 			}
 			if closed, ok := errors.AsType[*transport.CloseError](err); ok && closed.Code == closeSignedOut {
@@ -47,12 +50,14 @@ func (c *Client) stayConnected() {
 			err = disconnectError(err)
 			if isTokenExpired(err) || c.opts.Auth != nil && hasCode(err, CodeUnauthorized) && toError(err).Reason != "" {
 				c.tokens.expired.Store(token)
+				c.backOff(ctx, &failures)
 				continue
 			}
 		}
 		e := toError(err)
-		if c.ctx.Err() != nil {
-			return
+		if ctx.Err() != nil {
+			failures = 0
+			continue
 		}
 		c.mu.Lock()
 		c.connErr = e
@@ -64,6 +69,7 @@ func (c *Client) stayConnected() {
 		if e.Code == CodeUnauthorized {
 			c.stop(SignedOut)
 		}
+		c.backOff(ctx, &failures)
 	}
 }
 
@@ -84,8 +90,8 @@ func disconnectError(err error) error {
 }
 
 // connect runs one connection until it closes, so err is never nil. It updates known for the next connection.
-func (c *Client) connect(token string, known *map[string]transport.Position) (synced bool, err error) {
-	ctx, cancel := context.WithCancel(c.ctx)
+func (c *Client) connect(ctx context.Context, token string, known *map[string]transport.Position) (synced bool, err error) {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	conn, err := c.dial(ctx, token, *known)
 	if err != nil {
@@ -93,7 +99,8 @@ func (c *Client) connect(token string, known *map[string]transport.Position) (sy
 	}
 	claims, _ := parseClaims(token) // Client.token has checked it.
 	c.mu.Lock()
-	if c.owner == claims.identity {
+	if c.owner == claims.identity && ctx.Err() == nil {
+		c.unreported = c.unreported || c.visibility == foreground
 		c.conn = conn
 		c.connErr = nil
 		c.disconnect = cancel
@@ -103,11 +110,15 @@ func (c *Client) connect(token string, known *map[string]transport.Position) (sy
 	}
 	c.mu.Unlock()
 
-	s := &session{c, conn, map[string]bool{}}
+	s := &session{c, conn, map[string]bool{}, historyPage}
 	var workers sync.WaitGroup // All exit when ctx is canceled.
 	workers.Go(func() { c.work(ctx, c.needSync, syncPause, c.sync) })
 	workers.Go(func() { c.work(ctx, c.needHistory, 0, c.fillTimelines) })
 	workers.Go(func() { c.work(ctx, c.needSubscribe, 0, s.updateSubscriptions) })
+	workers.Go(func() { c.work(ctx, c.needReport, 0, c.reportVisibility) })
+	workers.Go(func() { c.work(ctx, c.needReactions, reactionsPause, s.refreshReactions) })
+	workers.Go(func() { c.work(ctx, c.needDelivery, deliveryPause, c.reportDeliveries) })
+	workers.Go(func() { s.detectStall(ctx) })
 	workers.Go(func() { c.sendOutbox(ctx) })
 	workers.Go(func() { s.refreshTokens(ctx, token) })
 	select {
@@ -124,35 +135,35 @@ func (c *Client) connect(token string, known *map[string]transport.Position) (sy
 	<-conn.Done()
 	workers.Wait()
 	*known = conn.Positions()
-	maps.DeleteFunc(*known, func(channel string, _ transport.Position) bool {
-		return s.explicit[channel] || strings.HasPrefix(channel, userChannel)
-	})
-	if len(*known) > maxRecoveredChannels {
-		*known = nil
-	}
+	maps.DeleteFunc(*known, func(channel string, _ transport.Position) bool { return !strings.HasPrefix(channel, ownChannel) })
 	return synced, conn.Err()
 }
 
-// maxRecoveredChannels keeps the connect command below the size limit. With more channels, the client only syncs.
-const maxRecoveredChannels = 500
-
 func (c *Client) dial(ctx context.Context, token string, known map[string]transport.Position) (*transport.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
+	stall := time.AfterFunc(c.currentStallLimit(), c.onStall) // It cancels ctx.
+	defer stall.Stop()
 	return transport.Dial(ctx, transport.Config{
 		URL:   "ws" + c.opts.URL[len("http"):] + "/connection/websocket",
-		Token: token, App: c.opts.App, TLS: c.opts.TLS, Known: known,
-		Publication: func(channel string, _ uint64, data []byte) { c.receive(channel, data) },
-		Signal:      func(data []byte) { c.receive("", data) },
-		Subscribed: func(channel string, s transport.Subscription) {
-			if strings.HasPrefix(channel, userChannel) {
-				c.receive(channel, s.Data)
-			} else {
-				c.needSync.fire()
-			}
-		},
+		Token: token, App: c.opts.App, TLS: c.opts.TLS, Known: known, LazyChannels: true, Compression: true,
+		Ping:         c.onPing,
+		Publication:  func(channel string, _ uint64, data []byte) { c.receive(channel, data) },
+		Signal:       func(data []byte) { c.receive("", data) },
+		Subscribed:   c.onSubscribed,
 		Unsubscribed: func(string, string) { c.needSync.fire() },
 	})
+}
+
+// onSubscribed does not sync for a known small chat, whose subscription only announces its next event.
+func (c *Client) onSubscribed(channel string, s transport.Subscription) {
+	if strings.HasPrefix(channel, userChannel) {
+		c.receive(channel, s.Data)
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if ch := c.chats[chatOfChannel(channel)]; ch == nil || ch.dialog.GetInfo().GetLarge() {
+		c.needSync.fire()
+	}
 }
 
 // refreshTokens replaces the connection's token before it expires. If that fails, the server closes the connection

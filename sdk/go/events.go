@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,10 +18,14 @@ import (
 const (
 	chatChannel = "c:"
 	userChannel = "p:"
+	ownChannel  = "u:"
 )
 
 // maxBufferedEvents limits the events that wait for a slow listener, or for a sync to finish.
 const maxBufferedEvents = 4096
+
+// maxAnnounced is how many seqs per chat are remembered, to recognize an event that arrives both live and in a sync.
+const maxAnnounced = 2 * syncEvents
 
 // An Event is a change or an ephemeral signal from the server.
 type Event struct {
@@ -35,8 +40,8 @@ type Event struct {
 // Events yields the live events and signals that arrive after the call, until ctx is done or the client stops.
 // The result can be iterated once. If the loop falls 4,096 events behind, it ends with a [CodeOverloaded] error.
 //
-// Events that were missed during a short disconnection are replayed, but events during a restart or a long absence
-// are not. Use a [Timeline] to see every message.
+// After a reconnect, each chat's latest 50 missed events are replayed, possibly after newer ones. Events from before
+// [Open] are not. Use a [Timeline] to see every message in order.
 func (c *Client) Events(ctx context.Context) iter.Seq2[Event, error] {
 	queue := make(chan Event, maxBufferedEvents)
 	c.mu.Lock()
@@ -97,7 +102,7 @@ func (c *Client) receive(channel string, data []byte) {
 		c.needSync.fire()
 		return
 	}
-	chatID, _ := strconv.ParseUint(strings.TrimPrefix(cmp.Or(channel, raw.Channel), chatChannel), 10, 64) // 0 for the user's own log.
+	chatID := chatOfChannel(cmp.Or(channel, raw.Channel))
 	e := decodeEvent(chatID, raw)
 	switch {
 	case channel == "":
@@ -106,6 +111,26 @@ func (c *Client) receive(channel string, data []byte) {
 		c.needSync.fire()
 	default:
 		c.applyLive(e)
+	}
+	c.announce(e)
+}
+
+// chatOfChannel returns 0 unless the channel is a chat's.
+func chatOfChannel(channel string) uint64 {
+	id, _ := strconv.ParseUint(strings.TrimPrefix(channel, chatChannel), 10, 64)
+	return id
+}
+
+// announce passes an event to the listeners, unless they have received it. c.mu must be held.
+func (c *Client) announce(e Event) {
+	if e.ChatID != 0 && e.Seq != 0 && len(c.listeners) > 0 {
+		seqs := c.announced[e.ChatID]
+		i, found := slices.BinarySearch(seqs, e.Seq)
+		if found || i == 0 && len(seqs) == maxAnnounced {
+			return
+		}
+		seqs = slices.Insert(seqs, i, e.Seq)
+		c.announced[e.ChatID] = seqs[max(0, len(seqs)-maxAnnounced):]
 	}
 	for queue := range c.listeners {
 		select {
@@ -124,9 +149,12 @@ func (c *Client) applyLive(e Event) {
 	} else if c.syncing {
 		c.needSync.fire()
 	}
-	if _, isMessage := e.Body.(*api.MessageSent); isMessage {
+	switch e.Body.(type) {
+	case *api.MessageSent:
 		c.setTyping(e, false)
-	} else {
+		c.needDelivery.fire()
+	case *api.Reacted:
+	default:
 		c.needSync.fire() // The server knows best how any other event changes the chat list.
 	}
 	if ch := c.chats[e.ChatID]; ch == nil || !ch.applyLive(e, c.owner.User) {
@@ -141,6 +169,8 @@ func (c *Client) applySignal(e Event) {
 	switch body := e.Body.(type) {
 	case *api.Typed:
 		c.setTyping(e, body.Activity != api.Activity_IDLE)
+	case *api.ReactionCountsChanged:
+		c.applyReactionCounts(e.ChatID, body)
 	case *api.OwnRightsChanged:
 		c.needSync.fire()
 	case *api.ReadMoved:
@@ -151,14 +181,22 @@ func (c *Client) applySignal(e Event) {
 		} else if ch != nil && ch.dialog.GetPeer() != "" {
 			state := ch.editState()
 			state.PeerRead = max(state.PeerRead, body.Seq)
-			c.chatChanged(e.ChatID)
+			c.peerMarkerMoved(e.ChatID)
 		}
 	case *api.DeliveredMoved:
 		if ch != nil && ch.dialog.GetPeer() == body.UserId {
 			state := ch.editState()
 			state.PeerDelivered = max(state.PeerDelivered, body.Seq)
-			c.chatChanged(e.ChatID)
+			c.peerMarkerMoved(e.ChatID)
 		}
+	}
+}
+
+// peerMarkerMoved shows new receipts. c.mu must be held.
+func (c *Client) peerMarkerMoved(chatID uint64) {
+	c.chatChanged(chatID)
+	if c.syncing { // Its response may have older markers.
+		c.needSync.fire()
 	}
 }
 

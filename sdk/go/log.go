@@ -14,6 +14,8 @@ type messageLog struct {
 	floor, through uint64     // floor is 0 if there are no older messages
 	// version counts the changes that could make a pending request for older messages out of date.
 	version int
+	// ownReactions counts the user's confirmed reactions, which make a pending Reactions.List out of date.
+	ownReactions int
 }
 
 // restart drops all messages, and continues after seq.
@@ -35,6 +37,14 @@ func (l *messageLog) after(seq uint64) []*Message {
 	return l.messages[sort.Search(len(l.messages), func(i int) bool { return l.messages[i].Seq > seq }):]
 }
 
+// update replaces a message with a changed copy, if the log has it.
+func (l *messageLog) update(seq uint64, change func(*Message)) {
+	if rest := l.after(seq - 1); len(rest) > 0 && rest[0].Seq == seq {
+		rest[0] = new(*rest[0])
+		change(rest[0])
+	}
+}
+
 // apply applies the next event, and ignores one that was already applied.
 func (l *messageLog) apply(e Event) {
 	if e.Seq <= l.through {
@@ -48,6 +58,8 @@ func (l *messageLog) apply(e Event) {
 		}
 	case *api.MessageEdited:
 		l.edit(body.Seq, body.Message)
+	case *api.Reacted:
+		l.update(body.Seq, func(m *Message) { m.staleReactions++ })
 	case *api.MessageRevoked:
 		l.remove(body.Seq, body.Seq)
 	case *api.MessagesExpired:
@@ -110,6 +122,7 @@ func (l *messageLog) prepend(chatID uint64, page *api.HistoryResponse) {
 	var older []*Message
 	for _, e := range page.Events {
 		if m := messageOf(decodeEvent(chatID, e)); m != nil && m.Seq <= l.floor {
+			m.staleReactions = 1 // History omits reactions.
 			older = append(older, m)
 		}
 	}

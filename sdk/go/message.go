@@ -33,7 +33,12 @@ type Message struct {
 	Content *api.Content
 	Details *api.MessageSent // the quote, the edit time and more; nil unless Status is Sent
 	Status  SendStatus
-	Error   *Error // set if Status is Failed
+	Error   *Error  // set if Status is Failed
+	Receipt Receipt // empty unless the user sent the message, and Status is Sent
+	// Reactions are ordered by first use, and are set only in a [Timeline]. Do not modify them.
+	Reactions []Reaction
+
+	staleReactions int // counts the possible changes since Reactions was fetched
 }
 
 // Text returns the content of a plain text message.

@@ -21,7 +21,7 @@ import (
 var modulePath = reflect.TypeFor[Client]().PkgPath()
 
 func TestModule_ImportsNoServerPackageAndNoCgo(t *testing.T) {
-	server := strings.TrimSuffix(modulePath, "/sdk/go")
+	server := output(t, command(t, "../..", "go", "list", "-m"))
 	format := "{{with .Module}}{{.Path}} {{len $.CgoFiles}} {{$.ImportPath}}{{end}}"
 	for line := range strings.Lines(output(t, command(t, ".", "env", "CGO_ENABLED=1", "go", "list", "-deps", "-f", format, "./..."))) {
 		if fields := strings.Fields(line); fields[0] == server || fields[1] != "0" {
@@ -47,12 +47,22 @@ func TestModule_WorksInEmptyProject(t *testing.T) {
 		code, _, _ := strings.Cut(rest, "```")
 		return code
 	}
-	source, err := filepath.Abs("../..")
-	must(t, err)
-	t.Setenv("CHECKOUT", source)
+	release := os.Getenv("TEST_RELEASE_DIR")
+	if release == "" {
+		release = t.TempDir()
+		output(t, command(t, ".", "./pack", "0.0.0-dev", release))
+	}
+	t.Setenv("RELEASE", release)
+	// The shared module cache would keep an earlier package with the same version, so it only supplies the dependencies.
+	goEnv := func(name string) string { return output(t, command(t, ".", "go", "env", name)) }
+	t.Setenv("PATH", filepath.Join(goEnv("GOROOT"), "bin")+string(os.PathListSeparator)+os.Getenv("PATH"))
+	t.Setenv("GOPROXY", "file://"+goEnv("GOMODCACHE")+"/cache/download,"+goEnv("GOPROXY"))
+	t.Setenv("GOFLAGS", goEnv("GOFLAGS")+" -modcacherw")
+	t.Setenv("GOSUMDB", "off")
+	t.Setenv("GOMODCACHE", t.TempDir())
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(block("go")), 0o600))
-	output(t, command(t, dir, "sh", "-ec", `cp "$CHECKOUT/sdk/go/go.sum" .`+"\n"+block("sh")+"go build "+modulePath+"/example"))
+	output(t, command(t, dir, "sh", "-ec", block("sh")+"go build "+modulePath+"/example"))
 
 	hello := start(t, command(t, dir, "env", "SERVER_URL="+url, "KITH_TOKEN="+token("ann"), "./hello"))
 	lines := bufio.NewScanner(hello)
@@ -83,11 +93,7 @@ func TestSend_RefusesPlaintextToEncryptedChat(t *testing.T) {
 			t.Errorf("%s = %v, want the SDK's own refusal", what, err)
 		}
 	}
-	for chats := range c.Chats().Watch(ctx) {
-		if len(chats) > 0 {
-			break
-		}
-	}
+	await(t, c.Chats(), func(chats []Chat) bool { return len(chats) > 0 })
 	_, err = c.Send(group.ConversationId, "secret")
 	check("Send", err)
 	_, err = c.SendFile(group.ConversationId, File{Path: "README.md"}, nil)
@@ -119,13 +125,8 @@ func openOnline(t *testing.T, url, token string) *Client {
 	c, err := Open(t.Context(), Options{URL: url, Token: token})
 	must(t, err)
 	t.Cleanup(func() { must(t, c.Close()) })
-	for status := range c.Status().Watch(testContext(t)) {
-		if status == Online {
-			return c
-		}
-	}
-	t.Fatalf("the client never synced: %v", c.ConnectionError())
-	return nil
+	await(t, c.Status(), func(s Status) bool { return s == Online })
+	return c
 }
 
 func testContext(t *testing.T) context.Context {

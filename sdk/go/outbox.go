@@ -83,15 +83,18 @@ func (o Outbox) Discard(id string) error {
 // Flush waits until no item is pending. Check [Outbox.Items] afterward for failed items.
 func (o Outbox) Flush(ctx context.Context) error {
 	c := o.client
-	pending := Observable[bool]{c, c.ctx, &c.outboxChanged, func() bool {
-		return slices.ContainsFunc(c.outbox, func(q *queued) bool { return q.Error == nil })
-	}}
+	pending := Observable[bool]{c, c.ctx, &c.outboxChanged, c.hasPendingItems}
 	for busy := range pending.Watch(ctx) {
 		if !busy {
 			return c.stoppedError() // Signing out also empties the outbox.
 		}
 	}
 	return cmp.Or(ctx.Err(), c.stoppedError())
+}
+
+// hasPendingItems reports whether the outbox has anything to send. c.mu must be held.
+func (c *Client) hasPendingItems() bool {
+	return slices.ContainsFunc(c.outbox, func(q *queued) bool { return q.Error == nil })
 }
 
 // queued is an outbox item. It is replaced, never modified. Its exported fields are stored.
@@ -218,6 +221,9 @@ func (c *Client) setItem(id string, q *queued) {
 	if q != nil {
 		i, _ := slices.BinarySearchFunc(c.outbox, q, compareItems)
 		c.outbox = slices.Insert(c.outbox, i, q)
+	}
+	if q != nil && q.Error == nil && (old == nil || old.Error != nil) { // The app has queued or retried the item.
+		c.startFlush()
 	}
 	if v := c.views[chatOf(cmp.Or(q, old).request)]; v != nil {
 		v.changed.notify()

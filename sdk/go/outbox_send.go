@@ -139,6 +139,10 @@ func (c *Client) finish(id string, seq uint64, err error) {
 		return
 	}
 	c.setItem(id, nil)
+	c.stallLimit = minStallLimit
+	if req, ok := q.request.(*api.ReactRequest); ok {
+		c.confirmReaction(req)
+	}
 	if seq == 0 {
 		return
 	}

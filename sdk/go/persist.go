@@ -53,6 +53,12 @@ type chatRecord struct {
 	Floor      uint64
 	PeerName   string
 	UnsentRead uint64
+	Reactions  map[uint64]reactionRecord // by seq; a message without an entry has stale reactions
+}
+
+type reactionRecord struct {
+	List  []Reaction
+	Fresh bool
 }
 
 type itemRecord struct {
@@ -202,11 +208,13 @@ func encodeChat(ch *chat) []byte {
 	log := ch.messageLog
 	log.trim(maxCachedMessages)
 	synced := &api.SyncedDialog{Dialog: ch.dialog, Through: log.through}
+	reactions := map[uint64]reactionRecord{}
 	for _, m := range log.messages {
+		reactions[m.Seq] = reactionRecord{m.Reactions, m.staleReactions == 0}
 		synced.Events = append(synced.Events, m.event())
 	}
 	data, _ := proto.Marshal(synced) // A decoded message can always be encoded.
-	return encode(chatRecord{data, log.floor, ch.peerName, ch.unsentRead})
+	return encode(chatRecord{data, log.floor, ch.peerName, ch.unsentRead, reactions})
 }
 
 func decodeChat(value []byte) *chat {
@@ -218,6 +226,12 @@ func decodeChat(value []byte) *chat {
 	ch := &chat{dialog: synced.Dialog, peerName: r.PeerName, unsentRead: r.UnsentRead}
 	for _, e := range synced.Events {
 		ch.apply(decodeEvent(ch.dialog.ConversationId, e))
+	}
+	for _, m := range ch.messages {
+		m.Reactions = r.Reactions[m.Seq].List
+		if !r.Reactions[m.Seq].Fresh {
+			m.staleReactions = 1
+		}
 	}
 	ch.floor = r.Floor
 	ch.through = synced.Through

@@ -12,7 +12,7 @@ const (
 	// exhaust this user's rate limit.
 	syncPause = 250 * time.Millisecond
 	// syncEvents is how many missed events a sync fetches per chat. After a longer gap, the cached messages are dropped.
-	syncEvents = 100
+	syncEvents = historyPage
 )
 
 // syncCursor is the position up to which the cache has all changes.
@@ -84,14 +84,25 @@ func (c *Client) applyPage(ctx context.Context, page *api.SyncResponse, done boo
 		return
 	}
 	c.setStatus(Online)
+	c.hasSynced = true
 	c.needSend.fire()
 	c.needHistory.fire()
 	c.needSubscribe.fire()
+	c.needReactions.fire()
+	c.needDelivery.fire()
+	if c.hasUnsentReads() {
+		c.needSync.fire()
+	}
+}
+
+// hasUnsentReads reports whether the server lacks a read marker. c.mu must be held.
+func (c *Client) hasUnsentReads() bool {
 	for _, ch := range c.chats {
 		if ch.unsentRead > 0 {
-			c.needSync.fire()
+			return true
 		}
 	}
+	return false
 }
 
 // applyChange applies one chat's part of a sync response. c.mu must be held.
@@ -114,8 +125,12 @@ func (c *Client) applyChange(change *api.SyncedDialog, names map[string]string) 
 	if !known || change.Reset_ || change.More && start > ch.through {
 		ch.restart(start)
 	}
-	for _, e := range change.Events {
-		ch.apply(decodeEvent(id, e))
+	for _, raw := range change.Events {
+		e := decodeEvent(id, raw)
+		if c.hasSynced && c.status == Syncing && e.Seq > ch.through { // It was missed between two connections.
+			c.announce(e)
+		}
+		ch.apply(e)
 	}
 	ch.through = max(ch.through, change.Through)
 	for _, e := range c.duringSync {

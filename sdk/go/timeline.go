@@ -49,6 +49,7 @@ func (c *Client) Timeline(chatID uint64) *Timeline {
 	t.ctx, t.cancel = context.WithCancel(c.ctx)
 	t.view.timelines++
 	c.needHistory.fire()
+	c.needReactions.fire()
 	c.needSubscribe.fire()
 	return t
 }
@@ -88,6 +89,7 @@ func (t *Timeline) MarkRead() {
 		ch.applyUnsentRead()
 		c.chatChanged(t.chatID)
 		c.needSync.fire()
+		c.startFlush()
 	}
 }
 
@@ -127,10 +129,15 @@ func (t *Timeline) messages() []Message {
 			Text: textOf(req.Content), Content: req.Content, Status: q.status(), Error: q.Error,
 		})
 	}
+	pending := c.pendingReactions(t.chatID)
 	list := make([]Message, len(log.messages), len(log.messages)+len(unsent))
 	for i, m := range log.messages {
 		list[i] = *m
 		list[i].ID = cmp.Or(t.view.ids[m.Seq], echoes[m.Seq], m.ID)
+		list[i].Receipt = c.chats[t.chatID].receiptOf(m, c.owner.User)
+		if req := pending[m.Seq]; req != nil {
+			list[i].Reactions = withOwnEmoji(m.Reactions, c.owner.User, req.Emoji)
+		}
 	}
 	return append(list, unsent...)
 }

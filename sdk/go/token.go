@@ -17,6 +17,9 @@ type identity struct {
 	User   string `json:"sub"`
 }
 
+// unknownTenant is the tenant of Options.UserID until the first token arrives. It is not a valid name.
+const unknownTenant = "?"
+
 // inactiveKey returns the key of an outbox item while another user owns the storage.
 func (id identity) inactiveKey(item string) string {
 	return inactivePrefix + url.PathEscape(id.Tenant+"/"+id.User) + "/" + item
@@ -63,6 +66,9 @@ func (c *Client) token(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if c.opts.UserID != "" && claims.User != c.opts.UserID {
+		return "", &Error{Code: CodeUnauthorized, Reason: "session_mismatch", Message: "the token is not for the user in Options.UserID"}
+	}
 	if err := c.setOwner(claims.identity); err != nil {
 		return "", err
 	}
@@ -103,13 +109,13 @@ func (c *Client) setOwner(owner identity) error {
 	if c.owner == owner || c.owner == (identity{}) && c.ctx.Err() != nil { // SignOut needs a token, but no data.
 		return nil
 	}
-	stored, err := c.store.Read(owner.inactiveKey(""))
+	stored, err := c.store.Read(inactivePrefix)
 	if err != nil {
 		return storageError(err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.owner != (identity{}) {
+	if c.owner != (identity{}) && c.owner != (identity{unknownTenant, owner.User}) {
 		for _, q := range c.outbox {
 			c.store.moved[c.owner.inactiveKey(q.ID)] = encodeItem(q)
 		}
@@ -129,7 +135,8 @@ func (c *Client) restoreOutbox(stored map[string][]byte) {
 	maps.Copy(values, c.store.moved)
 	var items []*queued
 	for key, value := range values {
-		if !strings.HasPrefix(key, c.owner.inactiveKey("")) || value == nil {
+		owned := strings.HasPrefix(key, c.owner.inactiveKey("")) || strings.HasPrefix(key, identity{unknownTenant, c.owner.User}.inactiveKey(""))
+		if !owned || value == nil {
 			continue
 		}
 		c.store.moved[key] = nil

@@ -34,7 +34,14 @@ type Config struct {
 	JSON  bool        // encodes payloads as JSON, so use RPC instead of Call
 	// Known maps channels to the last positions received. The server replays the events after them.
 	Known map[string]Position
+	// LazyChannels subscribes to each conversation only at its next event, so that connecting costs the same for any
+	// number of them. Only the user's own channel is replayed. Get the other missed events from Dialogs.Sync.
+	LazyChannels bool
+	// Compression accepts compressed WebSocket messages (RFC 7692). Requests are never compressed.
+	Compression bool
 
+	// Ping is called after each ping from the server has been answered.
+	Ping func()
 	// Publication receives each event of a log, or a user's card on a "p:" channel.
 	Publication func(channel string, seq uint64, data []byte)
 	// Signal receives each ephemeral event.
@@ -68,12 +75,13 @@ type Conn struct {
 
 	writeMu sync.Mutex // held while a frame is written
 
-	mu       sync.Mutex // guards the fields below
-	lastID   uint32
-	waiting  map[uint32]waiter
-	known    map[string]Position
-	tokenTTL time.Duration
-	err      error // why the connection closed, or nil while it is open
+	mu          sync.Mutex // guards the fields below
+	lastID      uint32
+	waiting     map[uint32]waiter
+	known       map[string]Position
+	tokenTTL    time.Duration
+	silentSince time.Time // when data last arrived, or when waiting last became nonempty
+	err         error     // why the connection closed, or nil while it is open
 }
 
 // A waiter is a command that waits for its reply.
@@ -84,20 +92,25 @@ type waiter struct {
 
 // Dial connects and returns when the server has accepted the token. A rejection is an [*Error] or a [*CloseError].
 func Dial(ctx context.Context, cfg Config) (*Conn, error) {
-	info := map[string]string{"payload": "proto", "sdk": "kith-go", "app": cmp.Or(cfg.App, "kith")}
+	app := cmp.Or(cfg.App, "kith")
+	info := map[string]any{"payload": "proto", "sdk": "kith-go", "app": app}
 	if cfg.JSON {
 		info["payload"] = "json"
 	}
-	data, _ := json.Marshal(info) // Encoding strings cannot fail.
-	connect := &protocol.ConnectRequest{Token: cfg.Token, Name: info["app"], Data: data, Subs: map[string]*protocol.SubscribeRequest{}}
+	if cfg.LazyChannels {
+		info["lazy_channels"] = true
+	}
+	data, _ := json.Marshal(info) // Encoding these values cannot fail.
+	connect := &protocol.ConnectRequest{Token: cfg.Token, Name: app, Data: data, Subs: map[string]*protocol.SubscribeRequest{}}
 	for channel, at := range cfg.Known {
 		connect.Subs[channel] = &protocol.SubscribeRequest{Recover: true, Epoch: at.Epoch, Offset: at.Seq}
 	}
-	s, err := dialSocket(ctx, cfg)
+	c := &Conn{cfg: cfg, done: make(chan struct{}), waiting: map[uint32]waiter{}, known: map[string]Position{}}
+	s, err := dialSocket(ctx, cfg, c.onData)
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{socket: s, cfg: cfg, done: make(chan struct{}), waiting: map[uint32]waiter{}, known: map[string]Position{}}
+	c.socket = s
 	go c.read() // Exits when the connection closes.
 	r, err := c.do(ctx, &protocol.Command{Connect: connect})
 	if err != nil {
@@ -182,6 +195,23 @@ func (c *Conn) Positions() map[string]Position {
 	return maps.Clone(c.known)
 }
 
+// Silence returns how long requests have been waiting without any incoming data, or 0 if none is waiting.
+// A long silence suggests a dead connection.
+func (c *Conn) Silence() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.waiting) == 0 {
+		return 0
+	}
+	return time.Since(c.silentSince)
+}
+
+func (c *Conn) onData() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.silentSince = time.Now()
+}
+
 // Done returns a channel that is closed after the connection has closed and its last callback has returned.
 func (c *Conn) Done() <-chan struct{} { return c.done }
 
@@ -233,6 +263,9 @@ func (c *Conn) expect(cmd *protocol.Command) (<-chan *protocol.Reply, error) {
 	defer c.mu.Unlock()
 	if c.err != nil {
 		return nil, c.err
+	}
+	if len(c.waiting) == 0 {
+		c.silentSince = time.Now()
 	}
 	c.lastID++
 	cmd.Id = c.lastID

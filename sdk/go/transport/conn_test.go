@@ -193,7 +193,7 @@ func TestConn_FailedPongKeepsDisconnectCode(t *testing.T) {
 	ping := &protocol.Reply{}
 	disconnect := &protocol.Reply{Push: &protocol.Push{Disconnect: &protocol.Disconnect{Code: 4502}}}
 	url := server(t, func(conn net.Conn) { send(t, conn, replies(t, ping, disconnect)) })
-	s, err := dialSocket(testContext(t), Config{URL: url})
+	s, err := dialSocket(testContext(t), Config{URL: url}, func() {})
 	if err != nil {
 		t.Fatal(err)
 	}

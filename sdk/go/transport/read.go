@@ -76,6 +76,9 @@ func (c *Conn) readFrames() error {
 func (c *Conn) handleFrame(frame []byte) error {
 	if len(frame) == 0 {
 		_ = c.write(pong) // The unread frames may contain the disconnect code. A broken connection also fails a read.
+		if c.cfg.Ping != nil {
+			c.cfg.Ping()
+		}
 		return nil
 	}
 	var r protocol.Reply

@@ -25,12 +25,16 @@ type object = map[string]any
 type command struct {
 	Op, URL, Dir, Token, Corrupt, User, Text, Path, Name, ID string
 
-	Chat, Seq     uint64
-	Tail          int
-	Full          bool
-	TokenURL      string                           `json:"token_url"`
-	SignIn        *struct{ Name, Password string } `json:"sign_in"`
-	ClockOffsetMS int64                            `json:"clock_offset_ms"`
+	Chat, Seq        uint64
+	Tail             int
+	Full, Foreground bool
+	Emoji            []string
+	UserID           string                           `json:"user_id"`
+	StayConnected    bool                             `json:"stay_connected"`
+	DefaultBackoff   bool                             `json:"default_backoff"`
+	TokenURL         string                           `json:"token_url"`
+	SignIn           *struct{ Name, Password string } `json:"sign_in"`
+	ClockOffsetMS    int64                            `json:"clock_offset_ms"`
 }
 
 // A driver is the state between the commands open and close.
@@ -106,6 +110,9 @@ func (d *driver) run(ctx context.Context, cmd command) (object, error) {
 	case "send_file":
 		id, err := c.SendFile(cmd.Chat, kith.File{Path: cmd.Path, Type: "application/octet-stream"}, nil)
 		return object{"id": id}, err
+	case "react":
+		id, err := c.React(cmd.Chat, cmd.Seq, cmd.Emoji...)
+		return object{"id": id}, err
 	case "enqueue":
 		id, err := kith.Enqueue(c, api.GroupsChange, &api.ChangeGroupRequest{ConversationId: cmd.Chat, Name: &cmd.Name})
 		return object{"id": id}, err
@@ -130,6 +137,14 @@ func (d *driver) perform(ctx context.Context, cmd command) error {
 	case "close":
 	case "sign_out":
 		return c.SignOut(ctx)
+	case "reconnect":
+		c.Reconnect()
+	case "set_foreground":
+		c.SetForeground(cmd.Foreground)
+	case "accept":
+		return c.Accept(ctx, cmd.Chat)
+	case "decline":
+		return c.Decline(ctx, cmd.Chat)
 	case "watch":
 		d.watch(ctx, cmd)
 	case "unwatch":
@@ -175,8 +190,12 @@ func (d *driver) open(ctx context.Context, cmd command) (err error) {
 	}
 	opts := kith.Options{
 		URL: cmd.URL, Token: cmd.Token, Storage: &d.storage, OnError: d.recordError,
-		MinBackoff: 10 * time.Millisecond, MaxBackoff: 200 * time.Millisecond, MaxOutbox: 200,
+		UserID: cmd.UserID, StayConnected: cmd.StayConnected, MaxOutbox: 200,
 		Now: func() time.Time { return time.Now().Add(time.Duration(cmd.ClockOffsetMS) * time.Millisecond) },
+	}
+	if !cmd.DefaultBackoff {
+		opts.MinBackoff = 10 * time.Millisecond
+		opts.MaxBackoff = 200 * time.Millisecond
 	}
 	if cmd.TokenURL != "" {
 		opts.GetToken = func(ctx context.Context) (string, error) { return fetchToken(ctx, cmd.TokenURL) }

@@ -15,11 +15,15 @@ func (d *driver) state() object {
 	c := d.client
 	status := c.Status().Get() // Read it first, so that "online" implies that the rest is in sync.
 	var chats, outbox []object
+	var requests []uint64
 	for _, item := range c.Outbox().Items().Get() {
 		outbox = append(outbox, object{"id": item.ID, "status": item.Status, "error": errorJSON(item.Error)})
 	}
 	for _, chat := range c.Chats().Get() {
-		entry := object{"id": chat.ID, "title": chat.Title, "unread": chat.Unread}
+		entry := object{"id": chat.ID, "title": chat.Title, "unread": chat.Unread, "encrypted": chat.Encrypted}
+		if chat.IsRequest {
+			requests = append(requests, chat.ID)
+		}
 		if chat.LastMessage != nil {
 			entry["last_text"] = chat.LastMessage.Text
 		}
@@ -37,23 +41,29 @@ func (d *driver) state() object {
 	defer d.mu.Unlock()
 	return object{
 		"user_id": c.UserID(), "status": status, "unread_count": c.UnreadCount().Get(), "chats": chats, "timelines": timelines,
-		"outbox": outbox, "online": online, "errors": d.errors, "events": slices.Sorted(maps.Keys(d.events)),
+		"requests": requests, "outbox": outbox, "online": online, "errors": d.errors, "events": slices.Sorted(maps.Keys(d.events)),
 	}
 }
 
 type message struct {
-	ID     string          `json:"id"`
-	Seq    uint64          `json:"seq,omitempty"`
-	Sender string          `json:"sender"`
-	Text   string          `json:"text"`
-	Status kith.SendStatus `json:"status"`
-	Error  object          `json:"error,omitempty"`
+	ID        string          `json:"id"`
+	Seq       uint64          `json:"seq,omitempty"`
+	Sender    string          `json:"sender"`
+	Text      string          `json:"text"`
+	Status    kith.SendStatus `json:"status"`
+	Error     object          `json:"error,omitempty"`
+	Receipt   kith.Receipt    `json:"receipt,omitempty"`
+	Reactions []object        `json:"reactions,omitempty"`
 }
 
 func messagesJSON(messages []kith.Message) []message {
 	list := make([]message, len(messages))
 	for i, m := range messages {
-		list[i] = message{m.ID, m.Seq, m.Sender, m.Text, m.Status, errorJSON(m.Error)}
+		var reactions []object
+		for _, r := range m.Reactions {
+			reactions = append(reactions, object{"emoji": r.Emoji, "count": r.Count, "mine": r.Mine})
+		}
+		list[i] = message{m.ID, m.Seq, m.Sender, m.Text, m.Status, errorJSON(m.Error), m.Receipt, reactions}
 	}
 	return list
 }

@@ -1,0 +1,74 @@
+package kith
+
+import (
+	"context"
+	"time"
+
+	"kith.example/sdk/go/api"
+)
+
+// Delivery is reported for deliveryBatch chats per deliveryPause, which leaves most of the user's rate limit to the app.
+const (
+	deliveryBatch = 5
+	deliveryPause = time.Second
+)
+
+// A Receipt tells how far one of the user's own messages has come. It advances beyond [ReceiptSent] only in a direct
+// chat whose users both have read receipts on.
+type Receipt string
+
+// The values of Receipt.
+const (
+	ReceiptSent      Receipt = "sent"
+	ReceiptDelivered Receipt = "delivered"
+	ReceiptRead      Receipt = "read"
+)
+
+// receiptOf returns the receipt of a sent message.
+func (ch *chat) receiptOf(m *Message, me string) Receipt {
+	switch state := ch.dialog.GetState(); {
+	case m.Sender != me:
+		return ""
+	case m.Seq <= state.GetPeerRead():
+		return ReceiptRead
+	case m.Seq <= state.GetPeerDelivered():
+		return ReceiptDelivered
+	}
+	return ReceiptSent
+}
+
+// unreportedDelivery returns the seq to report as delivered, or 0. This SDK cannot receive encrypted messages.
+func (ch *chat) unreportedDelivery() uint64 {
+	d := ch.dialog
+	seq := d.GetState().GetLast().GetSeq()
+	if d.Peer == "" || isRequest(d) || d.GetInfo().GetEncrypted() || seq <= max(d.GetState().GetDelivered(), d.GetState().GetRead()) {
+		return 0
+	}
+	return seq
+}
+
+func (c *Client) reportDeliveries(ctx context.Context) error {
+	seqs := map[uint64]uint64{}
+	c.mu.Lock()
+	for id, ch := range c.chats {
+		if seq := ch.unreportedDelivery(); seq > 0 && c.status == Online && len(seqs) < deliveryBatch {
+			seqs[id] = seq
+		}
+	}
+	c.mu.Unlock()
+	for id, seq := range seqs {
+		_, err := Call(ctx, c, api.ReceiptsMarkDelivered, &api.MarkDeliveredRequest{ConversationId: id, Seq: seq})
+		if shouldWait(err) {
+			return err
+		}
+		c.mu.Lock()
+		if ch := c.chats[id]; ch != nil {
+			state := ch.editState()
+			state.Delivered = max(state.Delivered, seq)
+			c.markUnsaved(chatKey(id))
+		}
+		c.mu.Unlock()
+		c.needDelivery.fire()
+	}
+	return nil
+}
